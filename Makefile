@@ -10,10 +10,12 @@ COMPONENTS := $(CURDIR)/bin/components
 .PHONY: install dist build drill drill-kind test test-wide test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # As components are built: so all of it shares what the compiler has cached.
-SHARED := CGO_ENABLED=0 GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath)'
+GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/toolchain/gcflags)
+SHARED := CGO_ENABLED=0 GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
 
 build:
-	$(SHARED) $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
+	@echo "compiling $(RECKON)"
+	@$(SHARED) GOGC=$${GOGC:-400} $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
 
 drill: build
 	$(RECKON) run default

@@ -3,6 +3,7 @@ package toolchain
 import (
 	"cmp"
 	"context"
+	_ "embed"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -35,14 +36,25 @@ func compiled(kind string) bool {
 	return kind == FromModule || kind == FromDirectory || kind == FromReckon
 }
 
-// buildFlags make the binary independent of where and when it is built.
-var buildFlags = [...]string{"-mod=readonly", "-trimpath", "-buildvcs=false"}
+//go:embed gcflags
+var gcflags string
+
+// buildFlags make the binary independent of where and when it is built, and quick to build.
+func buildFlags() []string {
+	out := []string{"-mod=readonly", "-trimpath", "-buildvcs=false"}
+	for line := range strings.Lines(gcflags) {
+		if !strings.HasPrefix(line, "#") {
+			out = append(out, "-gcflags="+strings.TrimSpace(line))
+		}
+	}
+	return out
+}
 
 // compile builds packages (import paths, or ./ paths below dir) in the module
 // at dir, with the flags that all builds have and the given ones. Only go
 // build's own messages decide the error's kind.
 func (c *compilation) compile(ctx context.Context, dir string, packages, flags []string, out, work string) error {
-	flags = append(buildFlags[:len(buildFlags):len(buildFlags)], flags...)
+	flags = append(buildFlags(), flags...)
 	env := []string{"GOTMPDIR=" + work} // what a killed build leaves goes with our scratch
 	if c.component.CGO {
 		env = append(env, "CGO_ENABLED=1")

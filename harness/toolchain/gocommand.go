@@ -25,6 +25,9 @@ type goCommand struct {
 	release string // e.g. go1.26.8
 }
 
+// lazyCollector saves the compiler a tenth of its time, unless the user says otherwise.
+const lazyCollector = "GOGC=400"
+
 // newGoCommand finds the go command and fixes the part of the environment that
 // decides what is built. The user's registry, checksum and proxy settings
 // stay as they are.
@@ -33,7 +36,7 @@ func newGoCommand(path string, env []string) (*goCommand, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoGo, err)
 	}
-	return &goCommand{path: found, env: append(append([]string(nil), env...),
+	return &goCommand{path: found, env: append(append([]string{lazyCollector}, env...),
 		"CGO_ENABLED=0",
 		"GOOS="+runtime.GOOS,
 		"GOARCH="+runtime.GOARCH,
