@@ -195,7 +195,11 @@ func (f *flight) finish() {
 		case c.Machine.Missing(canary.New):
 			c.Grow("v2 becomes whole"+suffix, canary.New)
 		case s.Abort && delayed:
-			c.Delay("abort delay" + suffix)
+			name := "abort delay" + suffix
+			if _, passed := c.Leg(name); passed { // and the new version has set a deadline of its own
+				name += ", again"
+			}
+			c.Delay(name)
 		case c.Machine.Analysing():
 			c.Do("analysis passes"+suffix, rollouts.Leg{Turn: rollouts.TurnPassAnalysis})
 		case s.Paused:
