@@ -11,9 +11,13 @@ import (
 )
 
 // Route reads where the traffic leads off the objects that it goes by. Each gives all
-// objects of a resource, and version the name of a hash's version.
+// objects of a resource, and version the name of a hash's version. Of a router that is not among
+// them the Rollout's status tells.
 func (p Plan) Route(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
-	names := p.names()
+	names, noted := p.names(), w.Status.Weights
+	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
+		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
+	}
 	each(rollback.Services, func(v *series.View) {
 		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService, names.active: &w.ActiveService, names.preview: &w.PreviewService}
 		if s := of[v.Metadata.Name]; s != nil {
@@ -41,9 +45,6 @@ func (p Plan) Route(w *rollouts.World, each func(resource string, yield func(*se
 			w.Subsets = rollouts.Subsets{Canary: hash(names.canarySubset), Stable: hash(names.stableSubset)}
 		}
 	})
-	if names.ingress != "" {
-		w.Weight = w.Status.Weights.Canary
-	}
 }
 
 // RouteOf is the name of the VirtualService's route where the Rollout names none. Routes

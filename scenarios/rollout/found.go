@@ -27,6 +27,8 @@ type Found struct {
 	Unseen map[string]string `json:"unseen,omitempty"`
 	// Losses are pods that were lost for a while, of which the controller takes no notice.
 	Losses []string `json:"losses,omitempty"`
+	// Hasty: a move came before the controller had sized ReplicaSets for the one before.
+	Hasty bool `json:"hasty,omitempty"`
 	// Cut is why the story ends before the recording did.
 	Cut string `json:"cut,omitempty"`
 }
@@ -77,6 +79,9 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 			*out.Guards[i].Expected = max(*out.Guards[i].Expected, *g.Expected)
 		}
 	}
+	not.leave(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
+		return p.Found.Hasty && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
+	})
 	for i := range out.Guards { // also over what no prediction is made for
 		out.Guards[i].Window.To = ""
 	}
@@ -187,6 +192,13 @@ func (p *Params) At(rules rollouts.Rules, found rollouts.World) (rest bool, weig
 	player.Machine.Settle(mostMoves)
 	after := player.Machine.World()
 	return same(before, after) && !c.grow() && !c.elapse(patience), reached(rollouts.Resume(rules, p.Model(), found))
+}
+
+// Sized says whether the controller leaves the sizes of a world as they are.
+func (p *Params) Sized(rules rollouts.Rules, found rollouts.World) bool {
+	m := rollouts.Resume(rules, p.Model(), found)
+	m.Settle(mostMoves)
+	return slices.EqualFunc(found.Sets, m.Sets(), func(a, b rollouts.ReplicaSet) bool { return a.Size == b.Size })
 }
 
 // Same says whether the controller does the same about two worlds, which differ in pods

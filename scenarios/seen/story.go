@@ -75,6 +75,7 @@ func (r *Reader) Story(version string, base time.Time, until time.Duration) (*St
 			break
 		}
 		t.until(r.acts[i+1].before, next)
+		t.Found.Hasty = t.Found.Hasty || r.acts[i+1].RV != a.RV && !t.now.Sized(t.rules, t.world(r.acts[i+1].before, next))
 	}
 	out.Params = t.Params
 	out.Params.Found.Cut = out.Cut
