@@ -583,6 +583,30 @@ issues:
   - drill: kubernetes-upgrade
     cell: kubernetes-upgrade[1.33.4 to 1.34.3]
     shows: [StatefulSets under kube-controller-manager v1.34.3, DaemonSets under kube-controller-manager v1.34.3, disturbed]
+- url: https://github.com/kubernetes/kubernetes/issues/66385
+  about: each apply of a manifest with replicas takes away what the autoscaler has added
+  bad: all versions, by design
+  good: none; a manifest without the field, whose first apply leaves one pod
+  source: without spec.behavior the autoscaler at most doubles at each look, so it comes back by 6 and 12
+  runs:
+  - drill: applies
+    cell: autoscaled-apply[field=kept]
+    shows: [replicas, overload]
+  - drill: applies
+    cell: autoscaled-apply[field=removed]
+    shows: [replicas, overload]
+  - drill: applies
+    cell: autoscaled-apply[field=absent]
+    shows: [replicas, overload]
+- url: https://github.com/kubernetes/kubernetes/issues/89820
+  about: two StatefulSets under one budget are updated together, and both pods go at the same time
+  bad: all versions, by design
+  good: none
+  source: a budget binds evictions and no controller; pods that an update takes count against it
+  runs:
+  - drill: applies
+    cell: shared-budget[one pod each]
+    shows: [floor, answer, short]
 # Istio
 - url: https://github.com/istio/istio/issues/34106
   about: connections to the control plane are closed again and again, which is taken for a fault

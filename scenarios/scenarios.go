@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/autoscaledapply"
 	"reckon.dev/reckon/scenarios/autoscaledupdate"
 	"reckon.dev/reckon/scenarios/bluegreen"
 	"reckon.dev/reckon/scenarios/canaryabort"
@@ -18,6 +19,7 @@ import (
 	"reckon.dev/reckon/scenarios/canarysizes"
 	"reckon.dev/reckon/scenarios/canarysuperseded"
 	"reckon.dev/reckon/scenarios/eviction"
+	"reckon.dev/reckon/scenarios/imported"
 	"reckon.dev/reckon/scenarios/istiodautoscaled"
 	"reckon.dev/reckon/scenarios/istiodcost"
 	"reckon.dev/reckon/scenarios/istiodmasseviction"
@@ -31,6 +33,7 @@ import (
 	"reckon.dev/reckon/scenarios/rollingupdate"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/scaling"
+	"reckon.dev/reckon/scenarios/sharedbudget"
 	"reckon.dev/reckon/scenarios/singlereplica"
 	"reckon.dev/reckon/scenarios/stalledupdate"
 	"reckon.dev/reckon/scenarios/statefulsetpartition"
@@ -63,7 +66,9 @@ func All() []scenario.Scenario {
 		revisions.Scenario{},
 		statefulsetpartition.Scenario{},
 		eviction.Scenario{},
+		sharedbudget.Scenario{},
 		autoscaledupdate.Scenario{},
+		autoscaledapply.Scenario{},
 		istiodmasseviction.Scenario{},
 		istiodscaleout.Scenario{},
 		istiodautoscaled.Scenario{},
@@ -90,4 +95,14 @@ func Get(name string) (scenario.Scenario, error) {
 		}
 	}
 	return nil, fmt.Errorf("unknown scenario %q%s", name, nearest.Hint(name, Names()))
+}
+
+// Recorded is Get for recordings, which may also be of what was imported.
+func Recorded(name string) (scenario.Scenario, error) {
+	for _, s := range []scenario.Scenario{imported.Log{}, imported.Gauges{}} {
+		if s.Name() == name {
+			return s, nil
+		}
+	}
+	return Get(name)
 }

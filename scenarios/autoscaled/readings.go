@@ -3,6 +3,7 @@ package autoscaled
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -44,6 +45,22 @@ func External(percent int) autoscaler.External {
 // Readings are an external metrics API with a load that the script writes, and a counter
 // by which each look of the autoscaler leaves a trace.
 type Readings struct{ Stage *stage.Stage }
+
+// StepMeter is the step in which the API is made.
+const StepMeter = "stub the metrics API"
+
+// During serves readings, from a first load on, while a script plays.
+func (r Readings) During(ctx context.Context, load int, script func(context.Context) error) error {
+	if err := r.Stage.Step(ctx, StepMeter, func(ctx context.Context) error { return r.Serve(ctx, load) }); err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	var beating sync.WaitGroup
+	defer beating.Wait()
+	defer stop(nil)
+	beating.Go(func() { stop(r.Beat(ctx)) })
+	return script(ctx)
+}
 
 // Serve makes the API with the first load, in percent of what one pod is to carry.
 func (r Readings) Serve(ctx context.Context, load int) error {

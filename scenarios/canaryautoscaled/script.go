@@ -15,7 +15,6 @@ import (
 
 // Steps of the script before the course.
 const (
-	StepMeter     = "stub the metrics API"
 	StepAutoscale = "autoscale"
 )
 
@@ -38,23 +37,14 @@ func (Scenario) Script(ctx context.Context, params any, st *stage.Stage) error {
 	rules, _ := rollouts.RulesFor(st.Versions[scenario.ArgoRollouts])
 	s := &script{Params: p, Script: canary.NewScript(p.Rollout(), p.Course(rules), st), readings: autoscaled.Readings{Stage: st}}
 	s.Scale = s.answer
-	ctx, stop := context.WithCancelCause(ctx)
-	done := make(chan struct{})
-	defer func() { stop(nil); <-done }()
-	if err := st.Step(ctx, StepMeter, func(ctx context.Context) error { return s.readings.Serve(ctx, s.Load) }); err != nil {
-		close(done)
-		return err
-	}
-	go func() {
-		defer close(done)
-		if err := s.readings.Beat(ctx); err != nil {
-			stop(err)
-		}
-	}()
+	return s.readings.During(ctx, s.Load, s.whole)
+}
+
+func (s *script) whole(ctx context.Context) error {
 	if err := s.Deploy(ctx); err != nil {
 		return err
 	}
-	if err := st.Step(ctx, StepAutoscale, s.autoscale); err != nil {
+	if err := s.readings.Stage.Step(ctx, StepAutoscale, s.autoscale); err != nil {
 		return err
 	}
 	for _, leg := range s.Script.Course.Legs {

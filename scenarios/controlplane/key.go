@@ -180,16 +180,16 @@ func sentences() map[string]string {
 const (
 	// usualWithout is what may be between two connections at any time, and no more.
 	usualWithout = 5
-	// usualHottest is how full the first replica was that broke in the incident that
+	// UsualHottest is how full the first replica was that broke in the incident that
 	// the model explains: 154 connections where the mean was 77.
-	usualHottest = 2
+	UsualHottest = 2
 )
 
 func (k Key) guards(limits map[string]float64, expected worst) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
 		return judge.Guard{ID: id, Sentence: sentences()[id], Series: name, Limit: judge.LimitOf(limits, id, usual), Expected: &expected, Window: series.Window{From: StepSteady, To: StepWatch}}
 	}
-	return []judge.Guard{guard(WithoutGuard, withoutShare, usualWithout, expected.without), guard(HottestGuard, series.MaxMeanName, usualHottest, expected.hottest)}
+	return []judge.Guard{guard(WithoutGuard, withoutShare, usualWithout, expected.without), guard(HottestGuard, series.MaxMeanName, UsualHottest, expected.hottest)}
 }
 
 // withoutShare is the series of the guard.

@@ -1,0 +1,153 @@
+package imported
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/mesh"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/scenarios/controlplane"
+)
+
+// A Fleet is istiod as its gauges of connections tell it. Samples are those of each replica, by
+// series.ConnectionsToName, and series.CoVName, MaxMeanName and ConnectedName of all.
+type Fleet struct {
+	// ConnectionAge and RequestLimit are istiod's settings, 0 where nobody said.
+	ConnectionAge scenario.Duration `json:"connectionAge"`
+	RequestLimit  float64           `json:"requestLimit"`
+	// Readings are when all replicas were read, Step how far apart they usually are.
+	Readings []time.Duration `json:"readings" derived:"yes"`
+	Step     time.Duration   `json:"step" derived:"yes"`
+	// Replicas are in the order in which they came.
+	Replicas []Replica `json:"replicas" derived:"yes"`
+	// First, Most and Last are all connections at such readings.
+	First int `json:"first" derived:"yes"`
+	Most  int `json:"most" derived:"yes"`
+	Last  int `json:"last" derived:"yes"`
+	// FirstCoV is that of the first reading, a ratio; Hottest the greatest of series.MaxMeanName.
+	FirstCoV float64 `json:"firstCoV" derived:"yes"`
+	Hottest  float64 `json:"hottest" derived:"yes"`
+}
+
+// A Replica is one process of istiod, from one reading to another, both included.
+type Replica struct {
+	Name string `json:"name"`
+	From int    `json:"from"`
+	To   int    `json:"to"`
+}
+
+// Gauges is the scenario of a Fleet.
+type Gauges struct{ past }
+
+func (Gauges) Name() string    { return "imported-gauges" }
+func (Gauges) Summary() string { return "connections of each istiod, as Prometheus read them" }
+func (Gauges) Defaults() any   { return &Fleet{} }
+
+// Predict asks what istiod-mass-eviction and its like do, as far as gauges tell.
+func (Gauges) Predict(in scenario.Input) (judge.Prediction, error) {
+	f := in.Params.(*Fleet)
+	out := judge.Prediction{
+		Model: controlplane.Model, Definitions: f.definitions(),
+		Notes: []string{notAsked("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+controlplane.WithoutGuard,
+			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.Step))},
+		Chart: judge.Chart{Panels: []judge.Panel{
+			{Title: "Connections of each replica", Unit: "connections", Each: series.ConnectionsToName("")},
+			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.CoVName, Label: "observed"}}},
+		}},
+	}
+	ask := func(id, sentence string, rule mesh.Rule, check judge.Check, why string) {
+		if f.ConnectionAge == 0 {
+			why = "gauges do not tell keepaliveMaxServerConnectionAge: --connection-age does"
+		}
+		if law, _ := mesh.LawOf(rule); why == "" {
+			out.Claims = append(out.Claims, judge.Claim{ID: id, Sentence: sentence, Basis: []string{law.String()}, Check: check})
+		} else {
+			out.Notes = append(out.Notes, notAsked(id, why))
+		}
+	}
+	ask("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
+		mesh.RulePlateau, banded{"within the model's runs", f.course}, f.courseless())
+	ask("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
+		mesh.RuleHardEnd, banded{fmt.Sprintf("after %s", f.settles()), f.chance}, f.unsettled())
+	if f.Hottest > controlplane.UsualHottest {
+		id := controlplane.HottestGuard
+		out.Guards = []judge.Guard{{ID: id, Sentence: controlplane.Base{}.Guards()[id], Series: series.MaxMeanName, Limit: controlplane.UsualHottest}}
+	} else {
+		out.Notes = append(out.Notes, notAsked("guard "+controlplane.HottestGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.Hottest)))
+	}
+	return out, nil
+}
+
+func (f *Fleet) definitions() []series.Definition {
+	out := []series.Definition{
+		sampled(series.CoVName, "%", "standard deviation of the replicas' connections by their mean"),
+		sampled(series.MaxMeanName, "x", "connections of the fullest replica by the mean"),
+		sampled(series.ConnectedName, "connections", "connections of all replicas"),
+	}
+	for i, r := range f.Replicas {
+		if slices.IndexFunc(f.Replicas, func(other Replica) bool { return other.Name == r.Name }) == i {
+			out = append(out, sampled(series.ConnectionsToName(r.Name), "connections", "connections of one replica"))
+		}
+	}
+	return out
+}
+
+func (f *Fleet) settings() controlplane.Fleet {
+	return controlplane.Fleet{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
+}
+
+// there is how many replicas a reading has.
+func (f *Fleet) there(reading int) int {
+	n := 0
+	for _, r := range f.Replicas {
+		if r.From <= reading && reading <= r.To {
+			n++
+		}
+	}
+	return n
+}
+
+// changed says whether a replica came or went before a reading. Of the first nobody knows.
+func (f *Fleet) changed(reading int) bool {
+	return slices.ContainsFunc(f.Replicas, func(r Replica) bool { return r.From == reading || r.To == reading-1 })
+}
+
+// settles is how long after a change no connection from before is left. A replica is read a
+// little before it is Ready.
+func (f *Fleet) settles() time.Duration { return f.settings().Lifetime().Longest() + f.Step }
+
+// settled are the readings so long after the last change.
+func (f *Fleet) settled() []int {
+	var out []int
+	var since time.Duration
+	for i, at := range f.Readings {
+		if f.changed(i) {
+			since = at
+		}
+		if at-since >= f.settles() && f.there(i) > 1 {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+func (f *Fleet) unsettled() string {
+	if len(f.settled()) > 0 {
+		return ""
+	}
+	return fmt.Sprintf("replicas never stay the same for the %s that it takes", f.settles())
+}
+
+// courseless says why the model cannot be played beside the readings, "" if it can.
+func (f *Fleet) courseless() string {
+	switch {
+	case 10*f.Most > 11*f.First || 10*f.Last < 9*f.First:
+		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Most, f.Last)
+	case f.FirstCoV > byChance(mesh.Fleet{Connections: f.First, Replicas: f.there(0)}):
+		return "the first reading is uneven already: export from before what happened"
+	}
+	return ""
+}

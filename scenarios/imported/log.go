@@ -1,0 +1,174 @@
+package imported
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/scenarios/moves"
+	"reckon.dev/reckon/scenarios/rollout"
+)
+
+// Samples of a log.
+const (
+	Weight    = "weight"
+	Available = "canary-available"
+	Overload  = moves.Overload
+)
+
+// An Update is one revision of a Rollout, as the controller's log tells it.
+type Update struct {
+	Revision int `json:"revision" derived:"yes"`
+	// Weights are the canary's, in their order.
+	Weights []int `json:"weights" derived:"yes"`
+	// Replicas is 0 where nothing tells.
+	Replicas int  `json:"replicas" derived:"yes"`
+	InWindow bool `json:"inWindow" derived:"yes"`
+	// Promoted is why it was, "" if the log ends before.
+	Promoted string `json:"promoted,omitempty" derived:"yes"`
+	// Loads: the log shows them up to the promotion, or up to one that is too high.
+	Loads bool `json:"loads,omitempty" derived:"yes"`
+	// Disturbed is what else happened to it, of which a log tells too little.
+	Disturbed string `json:"disturbed,omitempty" derived:"yes"`
+	// Rollout is its manifest, if somebody gave it.
+	Rollout *rollout.Params `json:"rollout,omitempty" derived:"yes"`
+}
+
+// Log is the scenario of an Update.
+type Log struct{ past }
+
+func (Log) Name() string    { return "imported-log" }
+func (Log) Summary() string { return "an update of a Rollout, as its controller logged it" }
+func (Log) Defaults() any   { return &Update{} }
+
+// Predict claims the weights, where the Rollout and the release are known.
+func (Log) Predict(in scenario.Input) (judge.Prediction, error) {
+	u, version := in.Params.(*Update), in.Versions[scenario.ArgoRollouts]
+	out := judge.Prediction{
+		Model: "none",
+		Notes: []string{notAsked("sizes, selectors, the router's own weight, to-nobody, missing", "a log has the Rollout's status, and no other object")},
+		Definitions: []series.Definition{
+			sampled(Weight, "%", "canary weight in the Rollout's status"),
+			sampled(Available, "pods", "available pods beyond all those of other versions"),
+			sampled(Overload, "x", "load on each available canary pod, in units of its fair share"),
+		},
+		Chart: judge.Chart{Panels: []judge.Panel{
+			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: Weight, Label: "status"}}},
+			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: Available, Label: "available"}}},
+		}},
+	}
+	if why := u.unpredictable(version); why != "" {
+		out.Notes = append(out.Notes, notAsked("weights", why))
+	} else {
+		u.claim(&out, version)
+	}
+	if u.Loads {
+		out.Guards = []judge.Guard{{ID: Overload, Sentence: "load on each available canary pod stays at or below the limit", Series: Overload, Limit: moves.OverloadLimit}}
+	} else {
+		out.Notes = append(out.Notes, notAsked("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
+	}
+	out.Notes = append(out.Notes, u.String())
+	return out, nil
+}
+
+// String tells what the log shows.
+func (u *Update) String() string {
+	text := fmt.Sprintf("revision %d", u.Revision)
+	if u.InWindow {
+		text += ", a rollback inside the window"
+	}
+	if len(u.Weights) > 0 {
+		text += ": weights " + arrows(u.Weights)
+	}
+	if u.Promoted == "" {
+		return text + "; not promoted"
+	}
+	return text + "; promoted: " + u.Promoted
+}
+
+func arrows(weights []int) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(weights), "[]"), " ", " → ")
+}
+
+// unpredictable says why the model is not asked, "" if it is.
+func (u *Update) unpredictable(version string) string {
+	switch {
+	case len(u.Weights) < 2:
+		return "the log shows no weight that changes"
+	case u.Disturbed != "":
+		return u.Disturbed
+	case u.Rollout == nil:
+		return "the steps are not in the log: --rollout FILE gives them"
+	case version == "":
+		return "the log does not begin with the controller's release: --version " + scenario.ArgoRollouts + "=VERSION names it"
+	}
+	return ""
+}
+
+func (u *Update) claim(out *judge.Prediction, version string) {
+	rules, known := rollouts.RulesFor(version)
+	if !known {
+		out.Notes = append(out.Notes, rules.Nearest(version))
+	}
+	out.Model = "rollouts " + string(rules.Group)
+	out.Claims = []judge.Claim{{
+		ID: "weights", Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
+		Basis: []string{rules.Basis(rollouts.RuleBranchF1).String(), rules.Basis(rollouts.RuleBranchF2).String()},
+		Check: among(u.play(rules)),
+	}}
+}
+
+// play returns the weights of the slowest way, on which pods are ready one by one.
+func (u *Update) play(rules rollouts.Rules) []int {
+	spec := u.Rollout.Model()
+	spec.Replicas, spec.WindowRevisions = u.Replicas, 1
+	c := rollout.NewCourse(rules, spec)
+	do := func(word string) {
+		c.Take(rollout.Move{Word: word})
+		c.Outlast()
+	}
+	do(rollout.Update)
+	if u.InWindow {
+		do(rollout.PromoteFull)
+		c.Machine().ResetTrace()
+		do(rollout.RollBack)
+	}
+	for range spec.Steps {
+		if c.Machine().Status().Paused {
+			do(rollout.Promote)
+		}
+	}
+	return c.Machine().Trace().Sequence(func(r rollouts.Row) int { return r.Noted })
+}
+
+// among holds where the weights are a subsequence of its own.
+type among []int
+
+func (a among) Predicted() string { return arrows(a) }
+func (a among) Series() []string  { return []string{Weight} }
+
+func (a among) Eval(set *series.Set) (judge.Finding, error) {
+	s, err := set.Get(Weight)
+	if err != nil {
+		return judge.Finding{}, err
+	}
+	points := s.Changes(series.Interval{To: set.End})
+	if len(points) == 0 {
+		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: "no weight was recorded"}, nil
+	}
+	f, rest := judge.Finding{Status: judge.Held, Samples: len(points)}, []int(a)
+	var seen []int
+	for _, p := range points {
+		seen = append(seen, int(p.Value.Num))
+		i := slices.Index(rest, int(p.Value.Num))
+		if rest = rest[i+1:]; i < 0 && f.Status == judge.Held {
+			f.Status, f.At, f.Why = judge.Broken, &p.T, fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", arrows(seen))
+		}
+	}
+	f.Observed = arrows(seen)
+	return f, nil
+}
