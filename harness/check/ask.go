@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -147,20 +148,26 @@ func (q question) answer(version string, replicas int) answer {
 	if err != nil {
 		return answer{refused: err}
 	}
-	p, err := scenario.Ask(q.scenario, scenario.Input{
-		Params: params, Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded),
-	})
+	p, err := scenario.Ask(q.scenario, input(params, version))
 	if err != nil {
 		return answer{refused: err}
 	}
 	return answer{harms: q.harms(p, replicas), replicas: replicas}
 }
 
+// kubernetes is the release that is asked about its own workloads.
+var kubernetes = toolchain.ByName(scenario.Kubernetes).Default
+
+// input is a question to a version of Argo Rollouts.
+func input(params any, version string) scenario.Input {
+	return scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetes}, On: cluster.Offered(cluster.Embedded)}
+}
+
 // harms are those of a prediction.
 func (s *Situation) harms(p judge.Prediction, replicas int) []findings.Harm {
 	var out []findings.Harm
 	for _, g := range p.Guards {
-		if g.Expected != nil && *g.Expected > g.Limit && slices.Contains(guards, g.ID) {
+		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(guards, g.ID) || slices.Contains(s.Guards, g.ID)) {
 			out = append(out, findings.Harm{Guard: g.ID, Worst: *g.Expected, Limit: g.Limit})
 		}
 	}

@@ -145,7 +145,7 @@ func TestProofsAskTheSame(t *testing.T) {
 				continue
 			}
 			proven++
-			args := a.proof(s, m, 12)
+			args := a.proof(s.situation, m, 12)
 			o := plan.Overrides{}
 			for j := 2; j < len(args); j += 2 {
 				switch args[j] {

@@ -6,6 +6,7 @@ package check
 import (
 	"runtime"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -18,6 +19,8 @@ import (
 type Options struct {
 	// Version is that of Argo Rollouts.
 	Version string
+	// Deep is for how long scripts are searched, beside the situations.
+	Deep time.Duration
 	// Origin finds the text that decides a field of an object, such as "spec.replicas".
 	Origin func(o fleet.Object, field string) render.Origin
 }

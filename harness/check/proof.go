@@ -14,16 +14,16 @@ const provable = 20
 
 // proof are the arguments of the reckon that plays a situation on the real controller, nil
 // where parameters cannot say what the Rollout has.
-func (a *asker) proof(s study, m member, replicas int) []string {
-	if replicas > provable && len(a.ask(s.situation, m.specimen, provable).harms) > 0 {
+func (a *asker) proof(s *Situation, m member, replicas int) []string {
+	if replicas > provable && len(a.ask(s, m.specimen, provable).harms) > 0 {
 		replicas = provable
 	}
-	q := a.question(s.situation, m.specimen)
+	q := a.question(s, m.specimen)
 	params, sets, err := q.sized(replicas)
 	if err != nil {
 		return nil
 	}
-	out := []string{"run", s.situation.Scenario, "--version", scenario.ArgoRollouts + "=" + a.version}
+	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + a.version}
 	if m.Rendering == "" && m.File != stdin {
 		out = append(out, "--rollout", m.File+"#"+m.GetName())
 		sets = append([]string{fmt.Sprintf("replicas=%d", replicas)}, sets...)

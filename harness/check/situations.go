@@ -1,5 +1,12 @@
 package check
 
+import (
+	"maps"
+	"slices"
+
+	"reckon.dev/reckon/scenarios/rollout/faults"
+)
+
 // A Situation is something that happens to every Rollout sooner or later. The scenario's
 // prediction for it is the check: a guard above its limit is a finding, and so is an end
 // that nobody wants.
@@ -13,6 +20,8 @@ type Situation struct {
 	Scenario string
 	Set      []string
 	Ends     []End
+	// Guards count beside those that always do.
+	Guards []string
 	// Behind is the edit that Set stands for. What is found is told apart then, and of
 	// Rollouts only that do not have it yet.
 	Behind string
@@ -75,13 +84,25 @@ var Situations = []Situation{
 // maxUnavailable and the replicas of a situation allow.
 var guards = []string{"overload", "nowhere", "to-nobody"}
 
+// asked are the situations of all kinds of workloads.
+func asked() []Situation {
+	out := slices.Clone(Situations)
+	for _, h := range hazards {
+		out = append(out, h.Situation)
+	}
+	return out
+}
+
 // Names are those of all situations that findings can have.
 func Names() []string {
 	var out []string
-	for _, s := range Situations {
+	for _, s := range asked() {
 		if s.Behind == "" {
 			out = append(out, s.ID)
 		}
 	}
-	return out
+	for _, what := range slices.Sorted(maps.Keys(faults.Usual())) {
+		out = append(out, searched+what)
+	}
+	return append(out, stopping)
 }

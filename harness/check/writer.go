@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/findings"
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/judge"
@@ -45,16 +44,27 @@ func report(f *fleet.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
 	for i, m := range members {
 		out.Rollouts = append(out.Rollouts, rolloutOf(m.Object))
 		for _, one := range found[i] {
-			if one.Situation == findings.Unchecked || one.Behind == "" && one.Edit != nil {
-				out.Findings = append(out.Findings, one)
-			} else {
-				out.Aside = append(out.Aside, one)
-			}
-			explain(out.Guards, o.Version, one)
+			w.file(out, one)
 		}
+	}
+	if w.workloads(f, out); o.Deep > 0 {
+		w.deepen(kins, out)
+	}
+	for _, r := range f.Unseen {
+		out.Notes = append(out.Notes, "not checked: "+r.String())
 	}
 	out.Unasked = unasked(kins)
 	return out
+}
+
+// file puts a finding among those that fail, or aside.
+func (w *writer) file(to *findings.Report, f findings.Finding) {
+	if f.Situation == findings.Unchecked || f.Behind == "" && f.Edit != nil {
+		to.Findings = append(to.Findings, f)
+	} else {
+		to.Aside = append(to.Aside, f)
+	}
+	explain(to.Guards, w.Version, f)
 }
 
 func placeOf(text string) findings.Place {
@@ -118,19 +128,28 @@ func (w *writer) finding(m member, s study) (out findings.Finding, harmed bool) 
 	if len(s.harms[at]) == 0 {
 		return out, false
 	}
-	out = findings.Finding{
-		Situation: s.situation.ID, When: s.situation.When, Behind: s.situation.Behind,
-		Rollout: nameOf(m.Object), Manifest: rolloutOf(m.Object).Manifest, Accepts: m.GetAnnotations()[findings.Annotation],
-		Harms: s.harms[at], Replicas: s.asked[at], SafeTo: s.safeTo, Run: w.proof(s, m, at),
-	}
-	out.Decided = out.Manifest
+	out = m.finding(s.situation)
+	out.Harms, out.Replicas, out.SafeTo, out.Run = s.harms[at], s.asked[at], s.safeTo, w.proof(s.situation, m, at)
 	if e := s.heals[at]; e != nil {
 		out.Edit = &e.Edit
-		if from := w.Origin(m.Object, e.At); from.File != "" {
-			out.Decided, out.Shared = findings.Place{File: from.File, Line: max(from.Line, 1)}, from.Shared
-		}
+		w.decide(&out, m.Object)
 	}
 	return out, true
+}
+
+// finding is one that does not say yet what the harm is.
+func (m member) finding(s *Situation) findings.Finding {
+	at := rolloutOf(m.Object)
+	return findings.Finding{
+		Situation: s.ID, When: s.When, Behind: s.Behind, Rollout: at.Name, Manifest: at.Manifest, Decided: at.Manifest, Accepts: m.GetAnnotations()[findings.Annotation],
+	}
+}
+
+// decide finds the line of a finding's edit.
+func (w *writer) decide(f *findings.Finding, in fleet.Object) {
+	if from := w.Origin(in, f.Edit.At); from.File != "" {
+		f.Decided, f.Shared = findings.Place{File: from.File, Line: max(from.Line, 1)}, from.Shared
+	}
 }
 
 // explain says once what the numbers of a finding's guards are.
@@ -138,12 +157,12 @@ func explain(known map[string]string, version string, f findings.Finding) {
 	if !slices.ContainsFunc(f.Harms, func(h findings.Harm) bool { return h.Guard != "" && known[h.Guard] == "" }) {
 		return
 	}
-	i := slices.IndexFunc(Situations, func(s Situation) bool { return s.ID == f.Situation })
-	scene, err := scenarios.Get(Situations[i].Scenario)
+	i := slices.IndexFunc(asked(), func(s Situation) bool { return s.ID == f.Situation })
+	scene, err := scenarios.Get(asked()[i].Scenario)
 	if err != nil {
 		return
 	}
-	p, err := scene.Predict(scenario.Input{Params: scene.Defaults(), Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded)})
+	p, err := scene.Predict(input(scene.Defaults(), version))
 	if err != nil {
 		return
 	}

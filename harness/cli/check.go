@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +27,7 @@ type checkFlags struct {
 	render.Options
 	version, from, to, against, baseline string
 	outputs                              []string
+	deep                                 time.Duration
 }
 
 func newCheck(a *app) *cobra.Command {
@@ -35,8 +37,9 @@ func newCheck(a *app) *cobra.Command {
 		Short: "Find the Rollouts that a rollback, an abort or an update would hurt, without a cluster",
 		Long: `Ask the model of a version what happens to each Rollout when it is updated, rolled
 back, aborted, scaled and so on, at the most and at the fewest replicas that its
-autoscaler allows. Paths are manifests, Helm charts, and directories with both and
-with Applications of Argo CD.
+autoscaler allows; and to Deployments and StatefulSets when they are restarted, applied
+or drained. Paths are manifests, Helm charts, and directories with both and with
+Applications of Argo CD.
 
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitAborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
@@ -54,10 +57,12 @@ with Applications of Argo CD.
 	flags.StringVar(&f.against, "against", "", "tell what differs from another state, and fail on what that makes unsafe: a commit, branch or tag, or a directory")
 	flags.StringVar(&f.baseline, "baseline", "", "fail on what this file has not: one that -o json=FILE wrote")
 	flags.StringArrayVarP(&f.outputs, "output", "o", nil, strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE; may be given several times (default: text)")
+	flags.DurationVar(&f.deep, "deep", 0, "also search each different Rollout for scripts that go wrong, for so long in all: --deep=5m")
+	flags.Lookup("deep").NoOptDefVal = "30s"
 	complete(cmd, "output", checkFormats())
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
-	cmd.MarkFlagsMutuallyExclusive("from", "against")
+	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two searches of a time each need not go equally far
 	return cmd
 }
 
@@ -69,6 +74,9 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	outputs, err := a.checkOutputs(f.outputs)
 	if err == nil {
 		err = f.versions()
+	}
+	if f.deep < 0 {
+		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
 	}
 	if err != nil {
 		return usage(err)
@@ -132,7 +140,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		if err != nil {
 			return nil, usage(err)
 		}
-		r := check.Run(source.Fleet, check.Options{Version: f.version, Origin: source.Origin})
+		r := check.Run(source.Fleet, check.Options{Version: f.version, Deep: f.deep, Origin: source.Origin})
 		r.AcceptStated(check.Names(), func(file string) string {
 			text, _ := os.ReadFile(file) // standard input has no comments left
 			return string(text)

@@ -113,7 +113,11 @@ func (f *searchFlags) check() error {
 
 // limits are those of what is looked for.
 func (f *searchFlags) limits() (map[string]float64, error) {
-	usual := map[string]float64{moves.Overload: moves.OverloadLimit, moves.Nobody: moves.NobodyLimit, moves.Missing: moves.MissingLimit, faults.Stuck: 0, faults.Opposite: 0}
+	usual := faults.Usual()
+	if len(f.guards) == 0 {
+		return usual, nil
+	}
+	usual[moves.Missing] = moves.MissingLimit
 	out := map[string]float64{}
 	for _, guard := range f.guards {
 		name, text, given := strings.Cut(guard, "=")
@@ -128,10 +132,6 @@ func (f *searchFlags) limits() (map[string]float64, error) {
 			}
 		}
 		out[name] = limit
-	}
-	if len(out) == 0 {
-		delete(usual, moves.Missing) // every update lacks pods that maxUnavailable lets it lack
-		out = usual
 	}
 	return out, nil
 }

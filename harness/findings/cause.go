@@ -18,7 +18,7 @@ type Cause struct {
 
 // Causes groups findings, the worst first.
 func Causes(findings []Finding) []Cause {
-	type key struct{ field, now, behind, situation string }
+	type key struct{ field, now, behind, situation, kind string }
 	number := map[key]int{}
 	var out []Cause
 	for _, f := range findings {
@@ -26,6 +26,7 @@ func Causes(findings []Finding) []Cause {
 		if f.Edit != nil {
 			k = key{field: f.Edit.Field, now: f.Edit.Now, behind: f.Behind}
 		}
+		k.kind = f.Kind
 		i, seen := number[k]
 		if !seen {
 			i, number[k] = len(out), len(out)
@@ -103,6 +104,9 @@ func (c Cause) tally(of func(Finding) string) []Count {
 
 // Rollouts is how many have one of the findings.
 func (c Cause) Rollouts() int { return c.tally(func(Finding) string { return "" })[0].Rollouts }
+
+// Kind is what those are.
+func (c Cause) Kind() string { return cmp.Or(c.Findings[0].Kind, "Rollout") }
 
 // Situations are the worst findings of each situation.
 func (c Cause) Situations() []Finding {

@@ -21,7 +21,9 @@ type Finding struct {
 	// Situation is its id, and When the sentence that tells it.
 	Situation string `json:"situation"`
 	When      string `json:"when"`
-	// Rollout is "namespace/name".
+	// Kind is that of a workload which is no Rollout.
+	Kind string `json:"kind,omitempty"`
+	// Rollout is "namespace/name", behind the Kind if there is one.
 	Rollout  string `json:"rollout"`
 	Manifest Place  `json:"manifest"`
 	Harms    []Harm `json:"harms"`

@@ -8,6 +8,8 @@ type Report struct {
 	Version string `json:"version"`
 	// Rollouts are all that there are.
 	Rollouts []Rollout `json:"rollouts"`
+	// Workloads are all Deployments and StatefulSets.
+	Workloads []Rollout `json:"workloads,omitempty"`
 	// Findings are Rollouts that are harmed, and what could not be checked.
 	Findings []Finding `json:"findings"`
 	// Accepted are those with which somebody lives.

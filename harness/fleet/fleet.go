@@ -57,6 +57,8 @@ type Fleet struct {
 	// Twins are Rollouts of which another of the same name is loaded: those of other
 	// environments, say.
 	Twins []Object
+	// Workloads are the Deployments and StatefulSets that no Rollout refers to.
+	Workloads []Object
 	// Others are what is loaded before the Rollouts, in that order.
 	Others []Object
 	// LeftOut are objects of known kinds that no Rollout needs on simulated pods.
@@ -74,6 +76,8 @@ type Fleet struct {
 	named map[string][]Object
 	// scalers are by the "namespace/name" of what they scale.
 	scalers map[string][]Scaler
+	// beside are autoscalers likewise, and budgets by "namespace/".
+	beside map[string][]Object
 }
 
 // Read reads all manifests below a directory, those of a file, or standard input: files
@@ -137,23 +141,31 @@ func Parse(name string, text []byte) *Found {
 }
 
 // Fleet puts in order what was found. Objects without a namespace get the given one. The
-// error is for a fleet without a Rollout.
+// error is for a fleet with neither Rollouts nor Workloads.
 func (found *Found) Fleet(namespace string) (*Fleet, error) {
 	f := &Fleet{Problems: found.Problems, Unseen: found.Unseen}
 	f.sort(found.Objects, namespace)
-	if len(f.Rollouts) == 0 {
-		return nil, fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.first())
+	if f.gather(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
+		return nil, f.noRollout()
 	}
 	return f, nil
 }
 
-// identified is a fleet with its digest.
+func (f *Fleet) noRollout() error {
+	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.first())
+}
+
+// identified is a fleet of Rollouts with its digest.
 func (found *Found) identified(namespace string) (*Fleet, error) {
 	f, err := found.Fleet(namespace)
-	if err == nil {
-		f.Digest = digest(slices.Concat(f.Others, f.Rollouts))
+	if err != nil {
+		return nil, err
 	}
-	return f, err
+	if len(f.Rollouts) == 0 {
+		return nil, f.noRollout()
+	}
+	f.Digest = digest(slices.Concat(f.Others, f.Rollouts))
+	return f, nil
 }
 
 // first is what comes first of what is not loaded, for an error that has no other cause

@@ -100,8 +100,8 @@ func topLevel(line []byte) string {
 // than the name.
 var long = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
-// telling are the kinds that say how a Rollout behaves: of others the name will do.
-var telling = []string{"Rollout", "Deployment", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
+// telling are the kinds that say how a workload behaves: of others the name will do.
+var telling = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
 
 // kindOf is what a line says of a kind if that is plain, "" if not.
 func kindOf(line []byte) string {

@@ -27,7 +27,7 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 		if c.Behind != "" {
 			when = "once " + c.Behind + ", and " + when
 		}
-		t.word("ASIDE", fmt.Sprintf("%s: %s: %s", count(c.Rollouts(), "Rollout"), when, harms(worst)))
+		t.word("ASIDE", fmt.Sprintf("%s: %s: %s", count(c.Rollouts(), c.Kind()), when, harms(worst)))
 		t.print("\n")
 	}
 	if o.Verbose {
@@ -52,7 +52,7 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 func (t *textWriter) change(c *findings.Change) {
 	t.causes("NEW", c.Come)
 	for _, gone := range findings.Causes(c.Gone) {
-		t.word("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.Rollouts(), "Rollout"), what(gone), gone.Findings[0].When, harms(gone.Findings[0])))
+		t.word("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.Rollouts(), gone.Kind()), what(gone), gone.Findings[0].When, harms(gone.Findings[0])))
 		t.print("\n")
 	}
 	for _, e := range c.Edited {
@@ -117,7 +117,7 @@ func (t *textWriter) causes(word string, found []findings.Finding) {
 			t.print("\n")
 			continue
 		}
-		t.word(word, count(c.Rollouts(), "Rollout")+": "+what(c))
+		t.word(word, count(c.Rollouts(), c.Kind())+": "+what(c))
 		for _, f := range c.Situations() {
 			t.paragraph("  when   ", f.When+": "+harms(f))
 		}
@@ -172,6 +172,8 @@ func harms(f findings.Finding) string {
 	text := strings.Join(out, "; ")
 	if f.Replicas > 0 {
 		text += fmt.Sprintf(", at %s (%s)", count(f.Replicas, "replica"), f.Rollout)
+	} else if f.Kind != "" {
+		text += ", of " + f.Rollout
 	}
 	if f.SafeTo > 0 {
 		text += fmt.Sprintf("; safe up to %d", f.SafeTo)
@@ -202,7 +204,11 @@ func (t *textWriter) command(lead string, words []string) {
 // checked is the last line.
 func checked(r *findings.Report) string {
 	bad, not := r.Counts()
-	text := fmt.Sprintf("%s on Argo Rollouts %s: %d unsafe", count(len(r.Rollouts), "Rollout"), r.Version, bad)
+	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.Version)
+	if n := len(r.Workloads); n > 0 {
+		text += " and " + count(n, "other workload")
+	}
+	text += fmt.Sprintf(": %d unsafe", bad)
 	if not > 0 {
 		text += fmt.Sprintf(", %d not checked", not)
 	}

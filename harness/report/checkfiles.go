@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/findings"
@@ -95,7 +96,7 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 		suite.Tests++
 		suite.Cases = append(suite.Cases, c)
 	}
-	for _, ro := range r.Rollouts {
+	for _, ro := range slices.Concat(r.Rollouts, r.Workloads) {
 		add(ro.Name, ro.Manifest.File, of[ro])
 		delete(of, ro)
 	}

@@ -73,8 +73,11 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	param := strings.ToLower(kind)
 	dir, _ := given(param)
 	r, err := find(kind, file, dir)
+	if err == nil && fleet.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Of)
+	}
 	if err == nil {
-		err = r.fill(params, func(param string) bool { _, ok := given(param); return ok })
+		r.Fields, err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
 		return scenario.Refuse(param, "%v", err)
@@ -98,16 +101,49 @@ func Blame(params any, err error) error {
 	return scenario.Refuse(strings.ToLower(kind), "%s: %s: %s", (*origin).Of, (*origin).Fields[bad.Field], bad.Msg)
 }
 
-// manifest is one that is being read, with what stands beside it.
-type manifest struct {
+// A Manifest is a Deployment or a StatefulSet, with what stands beside it.
+type Manifest struct {
 	Origin
+	// Values are those of the parameters that it says.
+	Values map[string]any
+	Pod    corev1.PodSpec
+
 	object  fleet.Object
 	objects []fleet.Object
-	values  map[string]any
+	// from are other objects by the parameters that they say.
+	from map[string]fleet.Object
+}
+
+// Read reads an object, and of others the budgets and the autoscaler that are about it.
+func Read(o fleet.Object, others []fleet.Object) (*Manifest, error) {
+	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Place())
+	m := &Manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]fleet.Object{}}
+	read := m.deployment
+	if o.GetKind() == "StatefulSet" {
+		read = m.statefulSet
+	}
+	if err := read(); err != nil {
+		return nil, fmt.Errorf("%s: %w", m.Of, err)
+	}
+	return m, nil
+}
+
+// From is the object that says a parameter.
+func (m *Manifest) From(param string) fleet.Object {
+	if o, other := m.from[param]; other {
+		return o
+	}
+	return m.object
+}
+
+// Text is a parameter's value as the manifest has it.
+func (m *Manifest) Text(param string) string {
+	raw, _ := json.Marshal(m.Values[param]) // was read from JSON
+	return strings.Trim(string(raw), `"`)
 }
 
 // find reads the file and chooses the object: the only one of its kind, or that of a name.
-func find(kind, named, dir string) (*manifest, error) {
+func find(kind, named, dir string) (*Manifest, error) {
 	path, name, _ := strings.Cut(named, "#")
 	if dir != "" && path != fleet.Stdin && !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
@@ -135,22 +171,14 @@ func find(kind, named, dir string) (*manifest, error) {
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
 	}
-	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(found[0].String(), kind+" "), found[0].Place())
-	return &manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: found[0], objects: all.Objects, values: map[string]any{}}, nil
+	return Read(found[0], all.Objects)
 }
 
-// fill sets the parameters that nobody gave.
-func (m *manifest) fill(params any, given func(string) bool) error {
-	read := m.deployment
-	if m.object.GetKind() == "StatefulSet" {
-		read = m.statefulSet
-	}
-	if err := read(); err != nil {
-		return fmt.Errorf("%s: %w", m.Of, err)
-	}
+// Fill sets the parameters that nobody gave, and returns their places in the manifest.
+func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string, error) {
 	set, fields := map[string]any{}, map[string]string{}
 	for _, p := range scenario.Describe(params) {
-		value, said := m.values[p.Name]
+		value, said := m.Values[p.Name]
 		if !said || given(p.Name) {
 			continue
 		}
@@ -159,19 +187,18 @@ func (m *manifest) fill(params any, given func(string) bool) error {
 		}
 		set[p.Name], fields[p.Name] = value, m.Fields[p.Name]
 	}
-	m.Fields = fields
 	raw, err := json.Marshal(set)
+	if err == nil {
+		err = json.Unmarshal(raw, params)
+	}
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("%s: %w", m.Of, err)
 	}
-	if err := json.Unmarshal(raw, params); err != nil {
-		return fmt.Errorf("%s: %w", m.Of, err)
-	}
-	return nil
+	return fields, nil
 }
 
-func (m *manifest) set(param, field string, value any) {
-	m.values[param], m.Fields[param] = value, field
+func (m *Manifest) set(param, field string, value any) {
+	m.Values[param], m.Fields[param] = value, field
 }
 
 // typed converts an object, which must have no field of another type.
@@ -188,7 +215,7 @@ func or[T any](value *T, fallback T) T {
 
 // deployment reads values with the API's own defaults
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
-func (m *manifest) deployment() error {
+func (m *Manifest) deployment() error {
 	d := appsv1.Deployment{}
 	if err := typed(m.object, &d); err != nil {
 		return err
@@ -202,26 +229,25 @@ func (m *manifest) deployment() error {
 	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", usual.MaxSurge)
 	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", usual.MaxUnavailable)
 	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxSurge != nil {
-		m.values["maxSurge"] = *r.MaxSurge
+		m.Values["maxSurge"] = *r.MaxSurge
 	}
 	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxUnavailable != nil {
-		m.values["maxUnavailable"] = *r.MaxUnavailable
+		m.Values["maxUnavailable"] = *r.MaxUnavailable
 	}
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
 	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", or(d.Spec.ProgressDeadlineSeconds, int32(usual.ProgressDeadlineSeconds)))
 	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", or(d.Spec.RevisionHistoryLimit, int32(usual.RevisionHistoryLimit)))
-	m.preStop(d.Spec.Template.Spec)
+	m.Pod = d.Spec.Template.Spec
+	m.preStop(m.Pod)
 	return errors.Join(m.budgets(d.Spec.Template.Labels), m.autoscaler())
 }
 
-func (m *manifest) statefulSet() error {
+func (m *Manifest) statefulSet() error {
 	s := appsv1.StatefulSet{}
 	if err := typed(m.object, &s); err != nil {
 		return err
 	}
-	if s.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
-		return errors.New("spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate")
-	}
+	m.Pod = s.Spec.Template.Spec
 	m.set("replicas", "spec.replicas", or(s.Spec.Replicas, 1))
 	policy := s.Spec.PodManagementPolicy
 	if policy == "" {
@@ -234,11 +260,11 @@ func (m *manifest) statefulSet() error {
 			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
 		}
 	}
-	return nil
+	return m.budgets(s.Spec.Template.Labels)
 }
 
 // preStop is the longest sleep before SIGTERM, of which real pods make something.
-func (m *manifest) preStop(pod corev1.PodSpec) {
+func (m *Manifest) preStop(pod corev1.PodSpec) {
 	for _, c := range pod.Containers {
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
 			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
@@ -247,9 +273,9 @@ func (m *manifest) preStop(pod corev1.PodSpec) {
 }
 
 // budgets looks for those that select the pods.
-func (m *manifest) budgets(of map[string]string) error {
+func (m *Manifest) budgets(of map[string]string) error {
 	found := 0
-	m.values["budget"] = "none"
+	m.Values["budget"] = "none"
 	for _, o := range m.objects {
 		if o.GetKind() != "PodDisruptionBudget" || o.GetNamespace() != m.object.GetNamespace() {
 			continue
@@ -263,6 +289,7 @@ func (m *manifest) budgets(of map[string]string) error {
 			continue
 		}
 		found++
+		m.from["limit"], m.from["budgets"] = o, o
 		at := " of PodDisruptionBudget " + o.GetName()
 		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable, "maxUnavailable": b.Spec.MaxUnavailable} {
 			if limit != nil {
@@ -274,12 +301,12 @@ func (m *manifest) budgets(of map[string]string) error {
 			m.set("unhealthyPodEvictionPolicy", "spec.unhealthyPodEvictionPolicy"+at, *b.Spec.UnhealthyPodEvictionPolicy)
 		}
 	}
-	m.set("budgets", "the budgets that select its pods", max(1, found))
+	m.set("budgets", "the number of budgets that select its pods", max(1, found))
 	return nil
 }
 
 // autoscaler looks for one that scales the Deployment.
-func (m *manifest) autoscaler() error {
+func (m *Manifest) autoscaler() error {
 	for _, o := range m.objects {
 		if o.GetKind() != "HorizontalPodAutoscaler" || o.GetNamespace() != m.object.GetNamespace() {
 			continue
@@ -295,10 +322,12 @@ func (m *manifest) autoscaler() error {
 		m.set("minReplicas", "spec.minReplicas of HorizontalPodAutoscaler "+o.GetName(), least)
 		m.set("maxReplicas", "spec.maxReplicas of HorizontalPodAutoscaler "+o.GetName(), h.Spec.MaxReplicas)
 		if fleet.Mapping(m.object.Object, "spec")["replicas"] != nil {
-			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever HorizontalPodAutoscaler %s has made of them", m.values["replicas"], o.GetName()))
+			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever HorizontalPodAutoscaler %s has made of them", m.Values["replicas"], o.GetName()))
 			continue
 		}
-		m.values["replicas"] = least
+		m.set("field", "spec.replicas", "absent")
+		m.set("replicas", m.Fields["minReplicas"], least)
+		m.from["replicas"] = o
 		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that HorizontalPodAutoscaler %s allows", least, o.GetName()))
 	}
 	return nil

@@ -116,6 +116,9 @@ func same(a, b rollout.Script) bool {
 	return slices.EqualFunc(a, b, func(a, b rollout.Move) bool { return a.String() == b.String() })
 }
 
+// Moves is how many the script has; what only waits is none.
+func (f *Fault) Moves() int { return len(f.turns) }
+
 // is says whether a fault is one of these.
 func (f *Fault) is(other fault) bool {
 	return slices.ContainsFunc(f.Wrong, func(w Wrong) bool { return w.What == other.what })

@@ -16,6 +16,12 @@ const (
 	Opposite = "opposite"
 )
 
+// Usual are the limits of what is looked for unless somebody chooses. Missing is not among them:
+// every update lacks the pods that maxUnavailable lets it lack.
+func Usual() map[string]float64 {
+	return map[string]float64{moves.Overload: moves.OverloadLimit, moves.Nobody: moves.NobodyLimit, Stuck: 0, Opposite: 0}
+}
+
 // A Rollout is what scripts are played on.
 type Rollout struct {
 	Rules rollouts.Rules

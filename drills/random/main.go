@@ -1,0 +1,66 @@
+// Command random prints a drill of random scripts on random Rollouts: `make test-random` holds
+// the model against a real controller where nobody has thought of looking.
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/rollout/faults"
+)
+
+const head = `apiVersion: reckon/v1
+kind: Drill
+metadata: {name: random}
+spec:
+  gate: {claims: fail, guards: report}
+  scenarios:
+`
+
+const mostMoves = 8
+
+func main() {
+	version := flag.String("version", "v1.10.1", "release of Argo Rollouts")
+	scripts := flag.Uint64("scripts", 200, "how many")
+	seed := flag.Uint64("seed", 1, "the same one gives the same scripts")
+	flag.Parse()
+	fmt.Print(head)
+	for n := range *scripts {
+		params, err := cell(rand.New(rand.NewPCG(*seed, n)), *version)
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Printf("  - {name: rollout, label: script %d.%d, matrix: {%s: [%s]}, params: %s}\n", *seed, n+1, scenario.ArgoRollouts, *version, params)
+	}
+}
+
+func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
+
+// cell draws parameters until the scenario takes them. Rollouts are small, as pods become ready one by one.
+func cell(random *rand.Rand, version string) ([]byte, error) {
+	rules, _ := rollouts.RulesFor(version)
+	for {
+		p := &rollout.Params{
+			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"), RollbackWindow: pick(random, 0, 1, 3),
+			ScaleDownDelay: pick(random, 5, 3600), AbortDelay: -1, Quiet: scenario.Duration(5 * time.Second),
+		}
+		if p.Routing != "none" {
+			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortDelay = random.IntN(3) == 0, pick(random, 0, 0, 2), pick(random, -1, 0, 5, 5, 3600)
+		}
+		steps := pick(random, `[50, "pause forever", 100]`, `[20, "pause forever", 60, "pause forever"]`, `[25, 50, 75, "pause forever"]`, `[10, "pause forever"]`)
+		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
+			return nil, err
+		}
+		p.Script = (&faults.Rollout{Rules: rules, Spec: p.Model()}).Random(random, 2+random.IntN(mostMoves-1))
+		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
+			return json.Marshal(p)
+		}
+	}
+}
