@@ -7,7 +7,7 @@ CLI := reckon.dev/reckon/harness/cli
 STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' --long --always --dirty --abbrev=12 2>/dev/null) -X $(CLI).revisionTime=$(shell git log -1 --format=%ct 2>/dev/null)
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: install dist build drill drill-kind test test-wide test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # As components are built: so all of it shares what the compiler has cached.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/toolchain/gcflags)
@@ -39,6 +39,8 @@ kind-node: build
 
 # A test waits until what it waits for has come: only a hang takes as long as the timeout.
 # Not vetted here: that is lint's, and would look through every dependency anew.
+# Property tests draw the same cases everywhere; RAPID_SEED=0 draws new ones.
+export RAPID_SEED ?= 1
 TEST := $(GO) test -vet off -timeout 40m
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
@@ -49,6 +51,13 @@ test: components
 # every step, controllers that are patched and compiled.
 test-wide: components
 	$(SHARED) $(WITH_COMPONENTS) RECKON_TEST_WIDE=1 $(TEST) ./...
+
+# 200 random scripts on a real controller, which takes half an hour on two cores.
+RANDOM_ON ?= v1.10.1
+RANDOM_SEED ?= 1
+test-random: build
+	$(SHARED) $(GO) run ./drills/random -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
+	$(RECKON) run bin/random.yaml --parallel 5
 
 # Packages whose goroutines share memory. Programs that they start have no race detector.
 test-race: components
@@ -61,9 +70,10 @@ WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/cluster/kind ./harness/component/...
 
-# The same, and drills on real pods.
+# The same, drills on real pods, and a campaign as a Job.
 test-kind: test-nodes
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/engine .
+	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run AsAJob ./harness/cli
 
 # Digests of all releases that shipped drills name, as their makers publish them today.
 VERSIONS = $(sort $(shell grep -hoE $(1) drills/*.yaml))
@@ -115,6 +125,7 @@ baselines-kubernetes: build
 	for version in v1.37.2 v1.34.2; do \
 	  for drill in single-replica-restart deployments revisions statefulsets evictions autoscaled-update; do \
 	    $(RECKON) run $$drill --kubernetes $$version --results bin/baselines || exit 1; done; done
+	$(RECKON) run applies --results bin/baselines
 	$(KEEP)
 
 # Real istiods and their proxies, whose times are those of the machine: more than an

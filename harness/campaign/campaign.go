@@ -47,6 +47,8 @@ type Manifest struct {
 	Overrides plan.Overrides `json:"overrides"`
 	// Gate is what else the plan of a gate was made of, nil for that of a drill.
 	Gate *Gate `json:"gate,omitempty"`
+	// Pods is set where they run the cells.
+	Pods *Pods `json:"pods,omitempty"`
 	// Part is set for a shard.
 	Part     *Part  `json:"part,omitempty"`
 	PlanHash string `json:"planHash"`
@@ -65,6 +67,16 @@ type Gate struct {
 	Fleet     string `json:"fleet,omitempty"`
 	// Baselines has the runs of From, where they are not part of the campaign.
 	Baselines string `json:"baselines,omitempty"`
+}
+
+// Pods are those of a Job on a cluster of somebody's.
+type Pods struct {
+	Context   string `json:"context"`
+	Namespace string `json:"namespace"`
+	Image     string `json:"image"`
+	Shards    int    `json:"shards"`
+	// MilliCPU is what a pod gets for each run at a time, in thousandths of a core.
+	MilliCPU int64 `json:"milliCPU"`
 }
 
 // Dir is the campaign's directory.

@@ -8,16 +8,26 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
+// buildFlags say what is got beside the arguments, and where it goes beside the cache.
+type buildFlags struct {
+	drills              []string
+	into, export, image string
+}
+
 func newBuild(a *app) *cobra.Command {
 	var list bool
-	var into, export, bundle, output string
+	var f buildFlags
+	var bundle, output string
 	cmd := &cobra.Command{
 		Use:   "build [COMPONENT[@VERSION|=DIRECTORY]...]",
 		Short: "Get components and cache them (default: the default drill's)",
@@ -29,6 +39,7 @@ commas), also of images (quay.io=registry.example/quay).
 
 A bundle carries components to machines without a network, Go or any of these.`,
 		Example: `  reckon build argo-rollouts@v1.9.2 --from module
+  reckon build --for nightly --image reckon.tar
   reckon build --export reckon-components.tar.zst
   reckon build --import reckon-components.tar.zst`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -41,12 +52,15 @@ A bundle carries components to machines without a network, Go or any of these.`,
 				}
 				return a.importBundle(cmd.Context(), bundle)
 			}
-			return a.build(cmd.Context(), args, into, export)
+			return a.build(cmd.Context(), args, f)
 		},
 	}
 	cmd.Flags().BoolVar(&list, "list", false, "show what is cached and what can be had")
-	cmd.Flags().StringVar(&into, "into", "", "also link the programs into this directory")
-	cmd.Flags().StringVar(&export, "export", "", "also write the components to this file, for --import elsewhere")
+	cmd.Flags().StringVar(&f.into, "into", "", "also link the programs into this directory")
+	cmd.Flags().StringVar(&f.export, "export", "", "also write the components to this file, for --import elsewhere")
+	cmd.Flags().StringVar(&f.image, "image", "", "also write an image with this reckon and the components to this file, for run --on")
+	cmd.Flags().StringArrayVar(&f.drills, "for", nil, "get all that a drill needs")
+	completeBy(cmd, "for", completeDrills)
 	cmd.Flags().StringVar(&bundle, "import", "", "take components from a file that --export wrote")
 	outputs(cmd, &output, "text", "json")
 	before(cmd, func(cmd *cobra.Command) error {
@@ -56,25 +70,44 @@ A bundle carries components to machines without a network, Go or any of these.`,
 		return nil
 	})
 	a.fromFlag(cmd)
-	cmd.MarkFlagsMutuallyExclusive("list", "import", "export")
-	cmd.MarkFlagsMutuallyExclusive("list", "import", "into")
+	for _, flag := range []string{"export", "into", "image", "for"} {
+		cmd.MarkFlagsMutuallyExclusive("list", "import", flag)
+	}
 	return cmd
 }
 
 // defaultComponents are what the default drill needs.
 var defaultComponents = []string{"etcd", "kwok", "kubernetes", "argo-rollouts"}
 
-func (a *app) build(ctx context.Context, args []string, into, export string) error {
-	if len(args) == 0 {
+// requests are the components that are named, and those of drills.
+func (a *app) requests(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
+	if len(args)+len(drills) == 0 {
 		args = defaultComponents
 	}
-	var requests []toolchain.Request
+	var out []toolchain.Request
 	for _, arg := range args {
 		req, err := toolchain.ParseRequest(arg)
 		if err != nil {
-			return usage(err)
+			return nil, usage(err)
 		}
-		requests = append(requests, req)
+		out = append(out, req)
+	}
+	for _, drill := range drills {
+		p, err := a.plan(ctx, drill, plan.Overrides{})
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range p.Cells {
+			out = append(out, slices.DeleteFunc(engine.Requests(c), func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
+		}
+	}
+	return out, nil
+}
+
+func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
+	requests, err := a.requests(ctx, args, f.drills)
+	if err != nil {
+		return err
 	}
 	b, err := a.builder(a.newStatus())
 	if err != nil {
@@ -86,30 +119,52 @@ func (a *app) build(ctx context.Context, args []string, into, export string) err
 		if err != nil {
 			return buildError(ctx, err)
 		}
+		if slices.ContainsFunc(built, func(other toolchain.Artifact) bool { return other.Dir == artifact.Dir }) {
+			continue
+		}
 		built = append(built, artifact)
 		for _, img := range artifact.Images {
 			fmt.Fprintf(a.Out, "%s %s  %s  %s@%s\n", artifact.Component, artifact.Version, img.Path, img.Ref, img.Digest)
 		}
 		for _, bin := range artifact.Binaries {
 			fmt.Fprintf(a.Out, "%s %s  %s  sha256:%s\n", artifact.Component, artifact.Version, bin.Path, bin.SHA256)
-			if err := link(bin.Path, into); err != nil {
+			if err := link(bin.Path, f.into); err != nil {
 				return usage(err)
 			}
 		}
 	}
-	if export == "" {
-		return nil
-	}
-	return exportBundle(export, built)
+	return a.handOn(built, f)
 }
 
-// exportBundle writes the file as a whole or not at all.
-func exportBundle(file string, built []toolchain.Artifact) error {
+// handOn writes the bundle and the image that are asked for.
+func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
+	if f.export != "" {
+		if err := writeWhole(f.export, func(w io.Writer) error { return toolchain.Export(w, built) }); err != nil {
+			return err
+		}
+	}
+	if f.image == "" {
+		return nil
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return usage(err)
+	}
+	ref := toolchain.RunnerRef(ownVersion())
+	if err := writeWhole(f.image, func(w io.Writer) error { return toolchain.WriteRunner(w, ref, self, built) }); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Out, "image  %s  %s\n", f.image, ref)
+	return nil
+}
+
+// writeWhole writes the file as a whole or not at all.
+func writeWhole(file string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
 		return usage(err)
 	}
-	err = errors.Join(toolchain.Export(f, built), f.Chmod(0o644), f.Close())
+	err = errors.Join(write(f), f.Chmod(0o644), f.Close())
 	if err == nil {
 		err = os.Rename(f.Name(), file)
 	}

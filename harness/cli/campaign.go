@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/trust"
 )
 
 const resumeFlag = "resume"
@@ -28,7 +29,8 @@ const longestReason = 200
 
 // planned are the flags whose say a campaign has already, plannedGate those of a gate.
 var (
-	planned     = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit"}
+	planned = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
+		"context", "on", "namespace", "image", "shards", "cpu"}
 	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded"}
 )
 
@@ -106,6 +108,9 @@ func (w *work) begin(m campaign.Manifest, cells []plan.Cell) error {
 // hold makes it the campaign of this command, with so much of it left.
 func (w *work) hold(c *campaign.Campaign, left []campaign.Left, parallel int) {
 	w.campaign, w.engine.Campaign = c, c.ID
+	if c.Pods != nil {
+		parallel = c.Pods.Shards * w.inEachPod()
+	}
 	w.progress.begin(c.Runs(), left, parallel, campaign.Earlier(w.flags.results))
 	w.progress.line("campaign %s: %s", c.ID, w.progress.outlook())
 }
@@ -230,6 +235,12 @@ func (w *work) hint(results []suite.Result) {
 	if w.flags.results != defaultResults {
 		in = fmt.Sprintf(" --results %s", w.flags.results)
 	}
+	if f := w.flags.yours; w.campaign.Pods != nil && f.kubeconfig != "" {
+		in += " --kubeconfig " + f.kubeconfig
+	}
+	if f := w.flags.yours; w.campaign.Pods != nil && f.trust != trust.DefaultFile {
+		in += " --trust " + f.trust
+	}
 	verb := "run"
 	if w.campaign.Gate != nil {
 		verb = "gate"
@@ -267,6 +278,9 @@ func (a *app) resume(ctx context.Context, name string, f *runFlags) error {
 	if len(left) == 0 {
 		defer c.Release()
 		return w.report(w.whole(nil))
+	}
+	if c.Pods != nil {
+		return w.resumeInPods(ctx, left)
 	}
 	return w.carryOut(ctx, w.rest(p, left), w.options())
 }
@@ -332,25 +346,33 @@ func (w *work) survey(ctx context.Context, c *campaign.Campaign, p *plan.Plan) (
 	return left, nil
 }
 
-// rest is the suite of what is left of a plan.
-func (w *work) rest(p *plan.Plan, left []campaign.Left) *suite.Suite {
+// suiteOf is that of some runs.
+func suiteOf(left []campaign.Left, parallel int, run suite.RunFunc) *suite.Suite {
+	few := &plan.Plan{Parallel: parallel}
 	cells, repetitions := map[string]plan.Cell{}, map[string][]int{}
 	for _, l := range left {
-		repetitions[l.Cell.Name] = append(repetitions[l.Cell.Name], l.Repetition)
-	}
-	few := &plan.Plan{Drill: p.Drill, Parallel: p.Parallel}
-	for _, c := range p.Cells {
-		if n := len(repetitions[c.Name]); n > 0 {
-			cells[c.Name], c.Repeat = c, n
-			few.Cells = append(few.Cells, c)
+		if repetitions[l.Cell.Name] == nil {
+			few.Drill, few.Cells = l.Cell.Drill, append(few.Cells, l.Cell)
 		}
+		cells[l.Cell.Name], repetitions[l.Cell.Name] = l.Cell, append(repetitions[l.Cell.Name], l.Repetition)
 	}
-	s := w.suite(few)
-	run := s.Run
-	s.Run = func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
-		return run(ctx, cells[c.Name], repetition) // as the plan has it, for plan.json
+	for i, c := range few.Cells {
+		few.Cells[i].Repeat = len(repetitions[c.Name])
 	}
-	s.Repetitions = func(c plan.Cell) []int { return repetitions[c.Name] }
+	return &suite.Suite{
+		Plan: few, Repetitions: func(c plan.Cell) []int { return repetitions[c.Name] },
+		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+			return run(ctx, cells[c.Name], repetition) // as the plan has it, for plan.json
+		},
+	}
+}
+
+// rest is the suite of what is left of a plan.
+func (w *work) rest(p *plan.Plan, left []campaign.Left) *suite.Suite {
+	for i, l := range left { // today's cells are the same, but for how long they are said to take
+		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
+	}
+	s := suiteOf(left, p.Parallel, w.suite(p).Run)
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
 		if err := w.prepare(ctx, cells); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/cluster/kind"
 	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/job"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
@@ -38,11 +39,12 @@ type runFlags struct {
 	resume       string
 	shard        string
 	keep, ginkgo bool
+	yours        yoursFlags
+	pods         podsFlags
 }
 
 func newRun(a *app) *cobra.Command {
 	f := &runFlags{}
-	var yours yoursFlags
 	cmd := &cobra.Command{
 		Use:   "run DRILL|SCENARIO",
 		Short: "Run cells, record, judge and report",
@@ -56,12 +58,16 @@ All runs of a command are a campaign, which stands below RESULTS/campaigns. With
 the latest, that of a name, or the latest of a drill. Runs that passed, failed
 or were inconclusive stay; those that were interrupted or invalid are run again.
 
+With --on the cells run in the pods of one Job, on a cluster that is trusted for the
+tier jobs, and are filed here. -o role with -n prints Roles with the rights that it takes.
+
 With --context a script is played on a Rollout of yours, as plan has shown it with the
 same flags: --plan takes the hash that it prints.
 
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitRefused, ExitCleanup),
 		Example: examples("reckon run default", "reckon run my-drill.yaml --parallel 2 --junit junit.xml -o markdown",
 			"reckon run rollback-window --set replicas=3 --version argo-rollouts=v1.9.2", "reckon run --resume",
+			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",
 			"reckon run staged-rollback --context stage --rollout shop/checkout --plan HASH"),
 		ValidArgsFunction: completeDrills,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -74,11 +80,8 @@ same flags: --plan takes the hash that it prints.
 			if cmd.Flags().Changed("parallel") && f.Parallel < 1 {
 				return usage(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", f.Parallel, drills.MaxParallel))
 			}
-			if yours.context != "" {
-				return a.runStaged(cmd.Context(), args[0], yours, f)
-			}
 			if !cmd.Flags().Changed(resumeFlag) {
-				return a.run(cmd.Context(), args[0], f)
+				return a.runAnew(cmd, args[0], f)
 			}
 			name, err := resumed(cmd, args, f.resume, planned)
 			if err != nil {
@@ -88,7 +91,8 @@ same flags: --plan takes the hash that it prints.
 		},
 	}
 	overrideFlags(cmd, &f.Overrides)
-	yours.add(cmd)
+	f.yours.add(cmd)
+	f.pods.add(cmd)
 	a.fromFlag(cmd)
 	resultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.label, "label-filter", "", "Ginkgo label filter over scenarios, providers and versions, e.g. 'rollback-window && argo-rollouts-v1.8.2'")
@@ -96,13 +100,30 @@ same flags: --plan takes the hash that it prints.
 	cmd.Flags().StringVar(&f.junit, "junit", "", "write Ginkgo's JUnit report of all cells to this file")
 	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan has this hash")
 	cmd.Flags().StringVar(&f.shard, "shard", "", "run one part of the cells, such as 2/8; `reckon merge` makes one campaign of all parts")
-	outputs(cmd, &f.output, "text", "json", "markdown")
+	outputs(cmd, &f.output, "text", "json", "markdown", roleOutput)
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
 	resumable(cmd, &f.resume)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
-	cmd.Flags().BoolVar(&f.keep, "keep", false, "leave each cluster up after its run until Ctrl-C")
+	cmd.Flags().BoolVar(&f.keep, "keep", false, "leave each cluster up after its run until Ctrl-C; with --on, leave the Job")
 	cmd.Flags().BoolVar(&f.ginkgo, "ginkgo", false, "show Ginkgo's own output on standard error")
 	return cmd
+}
+
+// runAnew begins a drill in the place that the flags name.
+func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
+	if f.output == roleOutput {
+		if f.pods.Namespace == "" {
+			return usage(errors.New("-o role prints the rights of --on in a --namespace, which is missing; those of --context prints `reckon plan`"))
+		}
+		return a.printRoles(job.Rights(f.pods.Namespace))
+	}
+	if err := f.pods.check(cmd.Flags().Changed); err != nil {
+		return usage(err)
+	}
+	if f.yours.context != "" {
+		return a.runStaged(cmd.Context(), drill, f.yours, f)
+	}
+	return a.run(cmd.Context(), drill, f)
 }
 
 // overrideFlags are the wishes that run, plan and predict share.
@@ -134,6 +155,9 @@ func overrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 func (f *runFlags) check() error {
 	if f.results == "" {
 		return errors.New("--results: the directory is missing")
+	}
+	if f.output == roleOutput {
+		return errors.New("-o role is for a drill, not for --resume")
 	}
 	return suite.CheckFilters(f.label, f.versions)
 }
@@ -176,8 +200,24 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err != nil {
 		return usage(err)
 	}
-	s := w.suite(p)
-	m := campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p}
+	err = w.anew(ctx, campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p})
+	if errors.Is(err, suite.ErrNothing) {
+		return usage(fmt.Errorf("%w: the filters %q and %q left none of %d", err, f.label, f.versions, len(p.Cells)))
+	}
+	return err
+}
+
+// anew runs a campaign of the cells that filters and shard leave.
+func (w *work) anew(ctx context.Context, m campaign.Manifest) error {
+	s, f, options := w.suite(m.Plan), w.flags, w.options()
+	options.LabelFilter, options.SemVerFilter = f.label, f.versions
+	if f.pods.Context != "" {
+		cells, err := s.Filtered(ctx, options)
+		if err != nil {
+			return err
+		}
+		return w.beginInPods(ctx, m, cells)
+	}
 	if f.shard != "" {
 		shard, err := plan.ParseShard(f.shard)
 		if err != nil {
@@ -192,13 +232,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 		}
 		return w.prepare(ctx, cells)
 	}
-	options := w.options()
-	options.LabelFilter, options.SemVerFilter = f.label, f.versions
-	err = w.carryOut(ctx, s, options)
-	if errors.Is(err, suite.ErrNothing) {
-		return usage(fmt.Errorf("%w: the filters %q and %q left none of %d", err, f.label, f.versions, len(p.Cells)))
-	}
-	return err
+	return w.carryOut(ctx, s, options)
 }
 
 // surviving runs what must clean up behind itself. Whoever read our progress may go away
@@ -218,14 +252,18 @@ func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+	return &suite.Suite{Plan: p, Run: buildAndRun(e), Close: e.Close}, nil
+}
+
+// buildAndRun gets what a cell needs when it is run.
+func buildAndRun(e *engine.Engine) suite.RunFunc {
+	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
 		parts, err := e.Build(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		return e.Run(ctx, c, parts, repetition)
 	}
-	return &suite.Suite{Plan: p, Run: run, Close: e.Close}, nil
 }
 
 // buildAll builds what every cell needs before anything starts, so that a

@@ -61,7 +61,7 @@ cluster. This command reads one namespace, kube-system, and writes nothing there
 	}
 	f.add(cmd)
 	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil, "a namespace that may be touched; several with commas, or the flag again")
-	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch), "how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs")
+	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch), "how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
 	cmd.Flags().StringVar(&c.Expires, "expires", "", fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", trustDays))
 	complete(cmd, "tier", trust.Tiers())
 	return cmd

@@ -11,23 +11,9 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/harness/toolchain/image"
 )
-
-// repository is the image's name until somebody pushes it elsewhere.
-const repository = "localhost/reckon"
-
-// config runs reckon as an ordinary user on a root that may be read-only: clusters and
-// temporary files go to one volume, results to the other, where a user's drills are
-// mounted as well.
-var config = v1.Config{
-	User:       "65532:65532",
-	Env:        []string{image.Path},
-	Entrypoint: []string{"/usr/bin/reckon", "--cache=/usr/lib/reckon", "--clusters=/tmp/clusters"},
-	Cmd:        []string{"--help"},
-	WorkingDir: "/work",
-	Volumes:    map[string]struct{}{"/tmp": {}, "/work": {}},
-}
 
 // writeImage makes an OCI image layout of layers, which are compressed tar files, in a
 // new directory.
@@ -39,7 +25,7 @@ func writeImage(dir, tag string, files []string) error {
 			return err
 		}
 	}
-	img, err := image.New(config, layers...)
+	img, err := image.New(toolchain.RunnerConfig(), layers...)
 	if err != nil {
 		return err
 	}
@@ -47,7 +33,7 @@ func writeImage(dir, tag string, files []string) error {
 	if err != nil {
 		return err
 	}
-	refs := []string{repository + ":" + tag, repository + ":latest"}
+	refs := []string{toolchain.RunnerRef(tag), toolchain.RunnerRef("latest")}
 	for _, ref := range refs {
 		err := to.AppendImage(img, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}), layout.WithAnnotations(map[string]string{
 			"org.opencontainers.image.ref.name": ref, // read by podman and skopeo

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/recording"
@@ -42,6 +44,8 @@ type Engine struct {
 	Keep bool
 	// Disturb is done to every run's cluster while its script plays.
 	Disturb []Disturbance
+	// Pod says which one the runs are made in, if they are in any.
+	Pod string
 	// Reckon is our own version, recorded in headers.
 	Reckon   string
 	Progress func(Progress)
@@ -113,6 +117,22 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetitio
 	}
 	r.say("%s: see %s", report.AnswersOf(out.Run.Verdict).Plain(), dir.File(HTMLFile))
 	return out, dir.LinkLatest()
+}
+
+// Adopt files a recording that was made elsewhere as a run of the cell, and judges it.
+func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcome, error) {
+	run, err := judgeStream(bytes.NewReader(recorded), Prediction)
+	if err != nil {
+		return nil, fmt.Errorf("its recording cannot be judged: %w", err)
+	}
+	dir, err := NewRunDir(e.Results, RunPlan{e.Campaign, repetition, cell}, e.Clock.Now())
+	if err == nil {
+		err = durable.WriteFile(dir.File(RecordingFile), recorded)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Outcome{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
 }
 
 // unjudged gives a run whose recording cannot be read (a full disk cut it) the
@@ -319,6 +339,11 @@ func (r *run) header() recording.Header {
 	}
 	if r.cluster != nil {
 		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Facts: r.cluster.Facts()}
+	}
+	if r.engine.Pod != "" {
+		facts := map[string]string{recording.RanIn: r.engine.Pod}
+		maps.Copy(facts, h.Cluster.Facts)
+		h.Cluster.Facts = facts
 	}
 	for i, c := range h.Components { // whatever image the nodes have
 		if v := h.Cluster.Facts["version/kube-apiserver"]; c.Source == fromNodeImage && v != "" {

@@ -24,7 +24,7 @@ type Predict func(h recording.Header) (judge.Prediction, error)
 // recorded are the scenario of a recording and its parameters, those that the
 // scenario did not have yet at their defaults.
 func recorded(h recording.Header) (scenario.Scenario, any, error) {
-	s, err := scenarios.Get(h.Scenario)
+	s, err := scenarios.Recorded(h.Scenario)
 	if err != nil {
 		return nil, nil, fmt.Errorf("the recording is of an %w", err)
 	}

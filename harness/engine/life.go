@@ -28,6 +28,12 @@ const (
 	askInterval = 500 * time.Millisecond
 )
 
+// podRuns measures nothing: its ticks are late while the pod stands still. They are well within
+// the 100 ms by which the kernel hands out a limit on CPU.
+var podRuns = record.Sampler{
+	Name: recording.PodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) { return nil, nil },
+}
+
 // managerLives asks the controller manager for signs of life: it must observe each change
 // of an object, which takes a write and a watch of the API server, a commit of etcd, and
 // a queue of the controller manager that moves.

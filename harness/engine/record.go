@@ -221,6 +221,9 @@ func (r *run) perform(ctx context.Context, fail context.CancelCauseFunc, rec *re
 		return err
 	}
 	rec.AddSampler(alive)
+	if r.engine.Pod != "" {
+		rec.AddSampler(podRuns)
+	}
 	if err := rec.Start(ctx); err != nil {
 		return r.cause(ctx, &partFault{"recorder", err})
 	}

@@ -157,6 +157,9 @@ func (v *Verdict) decide(set *series.Set) {
 		v.Outcome, v.Reasons = Invalid, append(v.Reasons, broken...)
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
+		if why := starved(set); why != "" {
+			v.Outcome, v.Reasons = Invalid, append([]string{why}, broken...)
+		}
 	case len(v.Claims) == 0:
 		v.Outcome, v.Reasons = Undecided, []string{"the prediction makes no claim"}
 	case len(unclear) > 0:

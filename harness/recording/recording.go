@@ -77,6 +77,14 @@ type Cluster struct {
 	Facts  map[string]string `json:"facts,omitempty"`
 }
 
+// Of a run that was made in a pod.
+const (
+	// RanIn is the fact of its cluster that names pod and node.
+	RanIn = "ran in"
+	// PodSampler is the sampler that is late while the pod gets no processor.
+	PodSampler = "pod"
+)
+
 // Fact is one observation. Exactly one of the pointers is set.
 type Fact struct {
 	// T is the receipt time in nanoseconds since Header.Base, monotonic.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/series"
 )
 
@@ -50,6 +51,7 @@ type campaignRow struct {
 	Answer   string
 	Story    string
 	Versions []string
+	RanIn    string
 	place    int // of its first answer by severity
 }
 
@@ -71,6 +73,7 @@ func CampaignHTML(w io.Writer, c Campaign) error {
 		v.Repeated = v.Repeated || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
 			Linked: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict), Versions: versions(r.Verdict), place: slices.Index(severity(), of.Predicted),
+			RanIn: r.Verdict.Cluster.Facts[recording.RanIn],
 		})
 		if f := fidelity(r.Verdict); !slices.Contains(v.Fidelities, f) {
 			v.Fidelities = append(v.Fidelities, f)

@@ -9,6 +9,8 @@ import (
 	"github.com/onsi/ginkgo/v2/formatter"
 	"github.com/onsi/ginkgo/v2/reporters"
 	"github.com/onsi/ginkgo/v2/types"
+
+	"reckon.dev/reckon/harness/plan"
 )
 
 // Options are the parts of Ginkgo's configuration that the command line offers.
@@ -33,15 +35,31 @@ func CheckFilters(labels, versions string) error {
 	return nil
 }
 
-// Execute runs the suite outside `go test`. Ginkgo allows one suite in the life
-// of a process. A cell that does not pass is no error here; see Results. Errors
-// are ErrNothing and those of Choose and Prepare.
-func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
+func (o Options) configuration() (types.SuiteConfig, types.ReporterConfig) {
 	config, reporter := ginkgo.GinkgoConfiguration()
 	config.LabelFilter, config.SemVerFilter = o.LabelFilter, o.SemVerFilter
 	config.FailOnEmpty = false
 	config.Timeout = 0 // each cell has a limit of its own; Ginkgo's hour would cut long drills
 	reporter.NoColor, reporter.Succinct = true, true
+	return config, reporter
+}
+
+// Filtered are the cells that Execute would run, for those who have them run elsewhere.
+func (s *Suite) Filtered(ctx context.Context, o Options) ([]plan.Cell, error) {
+	if o.LabelFilter == "" && o.SemVerFilter == "" {
+		return s.Plan.Cells, nil
+	}
+	config, reporter := o.configuration()
+	runs := s.Register(ctx)
+	err := runs.choose(ginkgo.PreviewSpecs(s.Plan.Drill, config, reporter))
+	return runs.chosen(), err
+}
+
+// Execute runs the suite outside `go test`. Ginkgo allows one suite in the life
+// of a process. A cell that does not pass is no error here; see Results. Errors
+// are ErrNothing and those of Choose and Prepare.
+func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
+	config, reporter := o.configuration()
 	if o.Output == nil {
 		o.Output = io.Discard
 	}

@@ -38,7 +38,8 @@ func Export(w io.Writer, artifacts []Artifact) error {
 	return errors.Join(t.Close(), z.Close())
 }
 
-func exportEntry(t *tar.Writer, a Artifact) error {
+// files yields those of a component, each with its name below a cache.
+func (a Artifact) files(yield func(name, file string, info fs.FileInfo) error) error {
 	root := path.Join("bin", a.Component, filepath.Base(a.Dir))
 	return filepath.WalkDir(a.Dir, func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -52,7 +53,13 @@ func exportEntry(t *tar.Writer, a Artifact) error {
 		if err != nil {
 			return err
 		}
-		h := &tar.Header{Name: path.Join(root, filepath.ToSlash(rel)), Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: a.Built}
+		return yield(path.Join(root, filepath.ToSlash(rel)), file, info)
+	})
+}
+
+func exportEntry(t *tar.Writer, a Artifact) error {
+	return a.files(func(name, file string, info fs.FileInfo) error {
+		h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: a.Built}
 		if err := t.WriteHeader(h); err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error)
 		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
 			w.Context, candidates[0].place, uid, candidates[0].UID)
 	}
-	c := candidates[i]
+	c := candidates[max(i, slices.IndexFunc(candidates, func(c Cluster) bool { return c.UID == uid && c.Tier.like(w.Tier) }))]
 	switch {
 	case w.Namespace != "" && !slices.Contains(c.Namespaces, w.Namespace):
 		return nil, Refuse("the namespace %s is not among those of %s that %s trusts: %s", w.Namespace, w.Context, c.place, strings.Join(c.Namespaces, ", "))

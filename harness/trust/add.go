@@ -41,7 +41,7 @@ func Add(path string, c Cluster) error {
 		return err
 	}
 	for _, other := range before {
-		if other.UID == c.UID && same(other.Server, c.Server) {
+		if other.UID == c.UID && same(other.Server, c.Server) && other.Tier.like(c.Tier) {
 			return fmt.Errorf("%s has the cluster already: change the entry there, or take it out first", other.place)
 		}
 	}

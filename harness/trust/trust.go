@@ -36,14 +36,19 @@ const (
 	Status Tier = "status"
 	// Template also patches its spec: roll back, steps, replicas.
 	Template Tier = "template"
+	// Jobs stands apart from those: it makes Jobs whose pods run campaigns, and touches no Rollout.
+	Jobs Tier = "jobs"
 )
 
 // Tiers lists them in their order.
-func Tiers() []string { return []string{string(Watch), string(Status), string(Template)} }
+func Tiers() []string { return []string{string(Watch), string(Status), string(Template), string(Jobs)} }
+
+// like says whether both are about Rollouts, or both about Jobs. A cluster has an entry for either.
+func (t Tier) like(other Tier) bool { return (t == Jobs) == (other == Jobs) }
 
 // allows says whether who may go so far may go that far.
 func (t Tier) allows(wanted Tier) bool {
-	return slices.Index(Tiers(), string(wanted)) <= slices.Index(Tiers(), string(t))
+	return t.like(wanted) && slices.Index(Tiers(), string(wanted)) <= slices.Index(Tiers(), string(t))
 }
 
 // Cluster is an entry of the file.

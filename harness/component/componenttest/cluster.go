@@ -16,12 +16,13 @@ import (
 
 // Cluster makes a kind cluster that goes with the test. It skips the test where
 // real clusters are not wanted: they take half a minute each.
-func Cluster(t *testing.T) *kind.Cluster {
+func Cluster(t *testing.T, workers int) *kind.Cluster {
 	t.Helper()
 	if os.Getenv("RECKON_TEST_KIND") == "" {
 		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
 	}
 	provider := providers.Kind(providers.Means{Root: filepath.Join(t.TempDir(), "clusters"), Builder: &toolchain.Builder{}, NodeImage: "build", Progress: progress(t)})
+	provider.Config.Nodes = 1 + workers
 	c, err := kind.Up(t.Context(), provider.Config)
 	if err != nil {
 		t.Fatal(err)

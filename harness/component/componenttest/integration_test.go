@@ -42,7 +42,7 @@ const (
 // TestComponentsInACluster uses one cluster for all that needs one.
 func TestComponentsInACluster(t *testing.T) {
 	began := time.Now()
-	c := Cluster(t)
+	c := Cluster(t, 0)
 	lap := func(what string) { t.Logf("%5.1f s: %s", time.Since(began).Seconds(), what) }
 	lap("cluster up")
 	istiod := Load(t, c, toolchain.Request{Component: "istiod"}, istio.User)

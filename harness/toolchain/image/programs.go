@@ -15,13 +15,7 @@ import (
 // to run: what their links point to, their loader and their libraries. Patterns
 // name further files, e.g. plugins.
 func (t *Tree) Programs(root string, programs []string, patterns ...string) error {
-	c := closure{tree: t, root: root, done: map[string]bool{}}
-	// With /usr merged, the loader's name begins with a link.
-	for _, dir := range []string{"lib", "lib64", "bin", "sbin"} {
-		if to, err := os.Readlink(filepath.Join(root, dir)); err == nil {
-			t.Link(dir, to)
-		}
-	}
+	c := t.closure(root)
 	for _, p := range programs {
 		if err := c.add(p); err != nil {
 			return err
@@ -43,6 +37,27 @@ func (t *Tree) Programs(root string, programs []string, patterns ...string) erro
 		}
 	}
 	return nil
+}
+
+// Libraries adds of a root file system the loaders and libraries of programs that lie elsewhere.
+func (t *Tree) Libraries(root string, programs []string) error {
+	c := t.closure(root)
+	for _, p := range programs {
+		if err := c.libraries(filepath.Base(p), p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Tree) closure(root string) closure {
+	// With /usr merged, the loader's name begins with a link.
+	for _, dir := range []string{"lib", "lib64", "bin", "sbin"} {
+		if to, err := os.Readlink(filepath.Join(root, dir)); err == nil {
+			t.Link(dir, to)
+		}
+	}
+	return closure{tree: t, root: root, done: map[string]bool{}}
 }
 
 // closure follows links and libraries.

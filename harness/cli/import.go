@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/evidence"
+	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/scenarios/imported"
+	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/seen"
+)
+
+type importFlags struct {
+	evidence.Known
+	manifest, results, output string
+	versions                  []string
+}
+
+// flagsFor are those that say something of a kind of evidence.
+var flagsFor = map[evidence.Kind][]string{
+	evidence.Log:    {"name", "version", "revision", "rollout"},
+	evidence.Watch:  {"name", "version"},
+	evidence.Gauges: {"connection-age", "request-limit"},
+}
+
+func newImport(a *app) *cobra.Command {
+	var f importFlags
+	cmd := &cobra.Command{
+		Use:   "import FILE...|-",
+		Short: "Judge evidence that you have: a controller's log, a watch, istiod's gauges",
+		Long: `Make an ordinary run of what was kept of an incident, and judge it:
+
+  the log of Argo Rollouts, as text or JSON
+  kubectl get -w --output-watch-events -o json, of Rollouts, ReplicaSets and routes
+  sum by (pod) (pilot_xds), as a range query of Prometheus or as Grafana's CSV
+
+What the evidence cannot answer is said first, and is never counted as held.
+
+` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive),
+		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
+			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2", "reckon import connections.csv --connection-age 30m"),
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			files, err := readEvidence(args)
+			if err == nil {
+				err = f.check(files, cmd.Flags().Changed)
+			}
+			if err != nil {
+				return usage(err)
+			}
+			return a.importEvidence(cmd.Context(), files, f)
+		},
+	}
+	cmd.Flags().StringVar(&f.Name, "name", "", "which of several Rollouts, NAME or NAMESPACE/NAME")
+	cmd.Flags().IntVar(&f.Revision, "revision", 0, "of a log: which update (default: the last)")
+	cmd.Flags().StringVar(&f.manifest, "rollout", "", "of a log: the Rollout's manifest as it was then, FILE or FILE#NAMESPACE/NAME")
+	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that ran, argo-rollouts=VERSION (default: as a log's first line says)")
+	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0, "of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
+	cmd.Flags().Float64Var(&f.RequestLimit, "request-limit", 0, "of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
+	resultsFlag(cmd, &f.results)
+	outputs(cmd, &f.output, "text", "json", "markdown", "junit")
+	return cmd
+}
+
+func (f *importFlags) check(files []evidence.File, given func(flag string) bool) error {
+	kind, err := evidence.KindOf(files)
+	if err != nil {
+		return err
+	}
+	for _, flag := range slices.Concat(flagsFor[evidence.Log], flagsFor[evidence.Gauges]) {
+		if given(flag) && !slices.Contains(flagsFor[kind], flag) {
+			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsFor[kind], ", --"))
+		}
+	}
+	switch {
+	case given("connection-age") && (f.ConnectionAge < 10*time.Second || f.ConnectionAge > 24*time.Hour):
+		return fmt.Errorf("--connection-age: expected 10s to 24h, not %s", f.ConnectionAge)
+	case given("request-limit") && !(f.RequestLimit > 0 && f.RequestLimit <= 10000):
+		return fmt.Errorf("--request-limit: expected up to 10000 streams a second, not %g", f.RequestLimit)
+	case f.results == "":
+		return errors.New("--results: the directory is missing")
+	}
+	f.Version, err = release(f.versions)
+	return err
+}
+
+// largestEvidence is in bytes: all of a file is held in memory.
+const largestEvidence = 512 << 20
+
+func readEvidence(paths []string) ([]evidence.File, error) {
+	var out []evidence.File
+	for _, path := range paths {
+		in, name := os.Stdin, "standard input"
+		if path != "-" {
+			f, err := os.Open(path)
+			if err != nil {
+				return nil, err
+			}
+			defer f.Close()
+			in, name = f, path
+		}
+		text, err := io.ReadAll(io.LimitReader(in, largestEvidence+1))
+		if err != nil {
+			return nil, err
+		}
+		if len(text) > largestEvidence {
+			return nil, fmt.Errorf("%s has more than %d MiB: cut it to the time, or to the Rollout's lines", name, largestEvidence>>20)
+		}
+		if text, err = strict.UTF8(text); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		out = append(out, evidence.File{Name: name, Text: text})
+	}
+	return out, nil
+}
+
+func (a *app) importEvidence(ctx context.Context, files []evidence.File, f importFlags) error {
+	if f.manifest != "" {
+		p, err := a.plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
+		if err != nil {
+			return err
+		}
+		if err := json.Unmarshal(p.Cells[0].Params, &f.Rollout); err != nil {
+			return usage(err)
+		}
+		f.Name = cmp.Or(f.Name, f.Rollout.Subject.Object().Name)
+	}
+	h, recorded, err := evidence.Record(files, f.Known, ownVersion())
+	if errors.Is(err, seen.ErrNothing) {
+		return &exitError{ExitInconclusive, err}
+	}
+	if err != nil {
+		return usage(err)
+	}
+	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(), Provider: h.Cluster.Provider, Repeat: 1}
+	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).Adopt(cell, 1, recorded)
+	if err != nil {
+		return &exitError{ExitInvalid, err}
+	}
+	if f.output == "text" {
+		out.Run.Verdict.Notes = a.unaskedFirst(out.Run.Verdict.Notes)
+	}
+	return a.told([]report.Run{out.Run}, []engine.RunDir{out.Dir}, f.output)
+}
+
+// unaskedFirst prints the notes of what was not asked, and returns the others.
+func (a *app) unaskedFirst(notes []string) (others []string) {
+	page := a.page()
+	for _, note := range notes {
+		if strings.HasPrefix(note, imported.NotAsked) {
+			page.Text("", note)
+		} else {
+			others = append(others, note)
+		}
+	}
+	page.Text("", "")
+	return others
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"errors"
+	"sync"
+
+	"reckon.dev/reckon/harness/campaign"
+	"reckon.dev/reckon/harness/job"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/suite"
+)
+
+// An intake files what pods hand out as runs of the campaign. Of a run that comes twice, as
+// its shard was begun again, the first result counts: nobody chooses among them.
+type intake struct {
+	work *work
+
+	mu      sync.Mutex
+	awaited []*awaitedRun
+}
+
+type awaitedRun struct {
+	suite.Result
+	under *underWay
+}
+
+func newIntake(w *work, left []campaign.Left) *intake {
+	in := &intake{work: w}
+	for _, l := range left {
+		in.awaited = append(in.awaited, &awaitedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: errLacking}})
+	}
+	return in
+}
+
+func (in *intake) Say(text string) { in.work.progress.line("%s", report.Visible(text)) }
+
+func (in *intake) Complain(text string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.work.progress.pin("")
+	complaint(in.work.Err, text)
+}
+
+func (in *intake) Frame(f job.Frame) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, r := range in.awaited {
+		if r.Cell.Name == f.Cell && r.Repetition == f.Repetition && errors.Is(r.Err, errLacking) {
+			in.take(r, f)
+		}
+	}
+}
+
+func (in *intake) take(r *awaitedRun, f job.Frame) {
+	if r.under == nil {
+		r.under = in.work.progress.start(r.Cell)
+	}
+	switch {
+	case f.Begins():
+		return
+	case f.Error != "":
+		r.Err = errors.New(f.Error)
+	default:
+		r.Outcome, r.Err = in.work.engine.Adopt(r.Cell, r.Repetition, f.Recording)
+	}
+	in.work.progress.end(r.under, r.Repetition, r.Outcome, r.Err)
+}
+
+// results has one for each run that was awaited.
+func (in *intake) results() []suite.Result {
+	var out []suite.Result
+	for _, r := range in.awaited {
+		out = append(out, r.Result)
+	}
+	return out
+}

@@ -1,0 +1,170 @@
+//go:build linux
+
+package cli_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/await"
+	"reckon.dev/reckon/harness/cli"
+	"reckon.dev/reckon/harness/component/componenttest"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+)
+
+// A yard is a restricted namespace on real nodes, and an account with the printed Role.
+type yard struct {
+	*shop
+	image string
+	wire  *wire
+}
+
+func newYard(t *testing.T) *yard {
+	nodes := componenttest.Cluster(t, 2)
+	t.Setenv("RECKON", os.Getenv("RECKON_TEST_KIND"))
+	th, dir := &theirs{place: newPlace(t), admin: nodes.RESTConfig()}, t.TempDir()
+	th.client = th.as("kubectl")
+	y := &yard{shop: &shop{theirs: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"), trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
+	built := th.start("build", "--for", "scaling", "--image", filepath.Join(dir, "image.tar"))
+	built.exits(0)
+	words := strings.Fields(built.stdout.String())
+	y.image, y.wire = words[len(words)-1], newWire(t, strings.TrimPrefix(th.admin.Host, "https://"))
+	y.do(nodes.LoadImages(t.Context(), filepath.Join(dir, "image.tar")))
+	y.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: y.namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}})
+	y.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: y.namespace}})
+	y.login(y.wire.url())
+	y.grant("run", "scaling", "-n", y.namespace)
+	return y
+}
+
+func (y *yard) do(err error) {
+	y.t.Helper()
+	if err != nil {
+		y.t.Fatal(err)
+	}
+}
+
+func (y *yard) reckon(args ...string) *command {
+	return y.here().run(append(args, "--kubeconfig", y.kubeconfig, "--trust", y.trust, "-o", "json")...)
+}
+
+// campaign begins one of so many cells.
+func (y *yard) campaign(cells, shards int, more ...string) *command {
+	text := "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: many}\nspec:\n  scenarios:\n"
+	for i := range cells {
+		text += fmt.Sprintf("  - {name: scaling, label: cell %d, params: {replicas: 1, sizes: [2]}}\n", i)
+	}
+	file := filepath.Join(y.cache, "many.yaml")
+	writeFile(y.t, file, text)
+	return y.reckon(append([]string{file, "--on", "stage", "--image", y.image, "--shards", fmt.Sprint(shards), "--cpu", "900m"}, more...)...)
+}
+
+func (y *yard) pods() []corev1.Pod {
+	var all corev1.PodList
+	y.do(y.client.List(y.t.Context(), &all, client.InNamespace(y.namespace)))
+	return all.Items
+}
+
+// ends holds the code and what was said against a command, which must leave nothing.
+func (y *yard) ends(c *command, code int, said ...string) {
+	y.t.Helper()
+	c.exits(code)
+	for _, text := range said {
+		if !strings.Contains(c.errors(), text) {
+			y.t.Errorf("it does not say %q:\n%s", text, c.errors())
+		}
+	}
+	var jobs batchv1.JobList
+	if y.do(y.client.List(y.t.Context(), &jobs)); len(jobs.Items)+len(y.pods()) > 0 {
+		y.t.Fatalf("%d Jobs and %d pods are left", len(jobs.Items), len(y.pods()))
+	}
+}
+
+// whole wants each cell once, and from a pod.
+func (y *yard) whole(c *command, cells int) {
+	y.t.Helper()
+	var out struct{ Runs []judge.Verdict }
+	y.do(json.Unmarshal([]byte(c.stdout.String()), &out))
+	seen := map[string]bool{}
+	for _, v := range out.Runs {
+		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RanIn], "pod reckon-") {
+			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RanIn])
+		}
+	}
+	if len(out.Runs) != cells || len(seen) != cells {
+		y.t.Errorf("%d runs of %d cells, want %d", len(out.Runs), len(seen), cells)
+	}
+}
+
+func TestACampaignAsAJob(t *testing.T) {
+	y := newYard(t)
+	y.start("trust", "-n", y.namespace, "--tier", "template").exits(0)
+	y.ends(y.campaign(1, 1), cli.ExitRefused, "this wants jobs")
+	y.start("trust", "-n", y.namespace, "--tier", "jobs").exits(0)
+	y.ends(y.campaign(1, 1, "--kubernetes", "v1.33.4"), cli.ExitUsage, "it lacks kubernetes v1.33.4")
+	y.ends(y.campaign(1, 1, "--image", "No/Name"), cli.ExitUsage, "InvalidImageName")
+
+	c := y.campaign(8, 1)
+	await.Until(t, "a pod", func() bool { return len(y.pods()) > 0 })
+	c.signal(syscall.SIGINT)
+	y.ends(c, cli.ExitAborted)
+
+	y.losesLogs()
+	y.losesPods()
+}
+
+// losesLogs: while the connection is lost, one log is cut and another one rotated.
+func (y *yard) losesLogs() {
+	c := y.campaign(4, 2)
+	c.await("2 shards")
+	y.wire.set(true)
+	c.exits(cli.ExitCleanup)
+	await.Until(y.t, "the end of both pods", func() bool {
+		all := y.pods()
+		return len(all) == 2 && all[0].Status.Phase == corev1.PodSucceeded && all[1].Status.Phase == corev1.PodSucceeded
+	})
+	for i, edit := range []string{`/"number":3,/,$d`, `1,/"number":3,/d`} {
+		pod := y.pods()[i]
+		y.do(exec.Command("docker", "exec", pod.Spec.NodeName, "sh", "-c", fmt.Sprintf("sed -i '%s' /var/log/pods/ci_%s_*/reckon/0.log", edit, pod.Name)).Run())
+	}
+	y.wire.set(false)
+	c = y.reckon("--resume")
+	y.ends(c, cli.ExitInconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
+	c = y.reckon("--resume")
+	y.ends(c, cli.ExitPass)
+	y.whole(c, 4)
+}
+
+// losesPods: one is deleted, and the node of the other drained.
+func (y *yard) losesPods() {
+	before, c := len(y.runDirs()), y.campaign(24, 2)
+	c.await("2 of 24")
+	first, ctx := y.pods(), y.t.Context()
+	y.do(y.client.Delete(ctx, &first[0]))
+	c.await("4 of 24")
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: first[1].Spec.NodeName}}
+	y.do(y.client.Patch(ctx, node, client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"unschedulable":true}}`))))
+	for _, pod := range y.pods() {
+		if pod.Spec.NodeName == node.Name {
+			y.do(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
+		}
+	}
+	y.ends(c, cli.ExitPass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
+	if y.whole(c, 24); len(y.runDirs()) != before+24 {
+		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
+	}
+	y.t.Log(c.errors())
+}

@@ -1,0 +1,167 @@
+package evidence
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	recorder "reckon.dev/reckon/harness/record"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/seen"
+)
+
+// resources are those that tell of a Rollout, by kind.
+var resources = map[string]string{
+	"Rollout": rollback.Rollouts, "ReplicaSet": rollback.ReplicaSets, "Service": rollback.Services, "VirtualService": rollback.VirtualServices,
+	"DestinationRule": rollback.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": "analysisruns.argoproj.io",
+}
+
+// readWatch tells what `reckon watch` would have.
+func readWatch(files []File, known Known) (account, error) {
+	states, err := statesOf(files)
+	if err != nil {
+		return account{}, err
+	}
+	unseen := map[string]string{}
+	for _, resource := range resources {
+		unseen[resource] = "the files have no " + resource
+	}
+	var rollouts []string
+	for _, o := range states {
+		if delete(unseen, o.Resource); o.Resource == rollback.Rollouts {
+			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
+		}
+	}
+	if why := cmp.Or(unseen[rollback.Rollouts], unseen[rollback.ReplicaSets]); why != "" {
+		return account{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
+	}
+	if known.Version == "" {
+		return account{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2", scenario.ArgoRollouts)
+	}
+	about, err := choose(files, rollouts, known.Name)
+	if err != nil {
+		return account{}, err
+	}
+	namespace, name, _ := strings.Cut(about, "/")
+	all, base := timed(states, about)
+	raw, err := record(recording.Header{Base: base}, all.write)
+	if err != nil {
+		return account{}, err
+	}
+	tape := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }
+	story, err := seen.Read(tape, base, namespace, name, known.Version)
+	if err != nil {
+		return account{}, fmt.Errorf("%s: %w", about, err)
+	}
+	story.Params.Found.Unseen = unseen
+	return account{
+		scenario: rollout.Scenario{}, params: story.Params, about: about, version: known.Version, base: base,
+		limits: "the order is the store's; times are the seconds that objects carry, and a watch that was cut does not show",
+		write:  func(w *recording.Writer) error { return story.Write(tape, namespace, name, w) },
+	}, nil
+}
+
+// statesOf are those of all files, in the order of the store. One that Ctrl-C cut is left out.
+func statesOf(files []File) ([]recording.Object, error) {
+	var out []recording.Object
+	for _, f := range files {
+		for d := json.NewDecoder(bytes.NewReader(f.Text)); ; {
+			var raw json.RawMessage
+			err := d.Decode(&raw)
+			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+				break
+			}
+			if err == nil {
+				out, err = appendStates(out, raw, recording.Modified)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("%s:%d: %w; expected what `kubectl get -w -o json` prints", f.Name, 1+bytes.Count(f.Text[:d.InputOffset()], []byte("\n")), err)
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b recording.Object) int { return cmp.Compare(a.RV, b.RV) })
+	return slices.CompactFunc(out, func(a, b recording.Object) bool { return a.RV == b.RV && a.Change == b.Change }), nil
+}
+
+// appendStates takes an event, a list or an object.
+func appendStates(out []recording.Object, raw json.RawMessage, change recording.Change) ([]recording.Object, error) {
+	var v struct {
+		Kind, Type string
+		Object     json.RawMessage
+		Items      []json.RawMessage
+		Metadata   metav1.ObjectMeta
+	}
+	err := json.Unmarshal(raw, &v)
+	if v.Object != nil {
+		v.Items = []json.RawMessage{v.Object}
+	}
+	switch v.Type {
+	case "DELETED":
+		change = recording.Deleted
+	case "ERROR":
+		return nil, errors.New("the watch failed here, and what came later is missing: cut all files there")
+	case "BOOKMARK":
+		return out, err
+	}
+	for _, item := range v.Items {
+		if err == nil {
+			out, err = appendStates(out, item, change)
+		}
+	}
+	if err != nil || resources[v.Kind] == "" {
+		return out, err
+	}
+	o := recording.Object{Change: change, Resource: resources[v.Kind], Namespace: v.Metadata.Namespace, Name: v.Metadata.Name}
+	if o.RV, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
+		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
+	}
+	var compact bytes.Buffer
+	if err = json.Compact(&compact, raw); err == nil {
+		o.Body, err = recorder.TrimForeign(nil, compact.Bytes()) // the environment of pods may hold secrets
+	}
+	return append(out, o), err
+}
+
+// stamp is a time that was over when an object was stored.
+var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
+
+// timed gives each state the latest time that it or an earlier one carries, as kubectl prints none.
+// What was there before the Rollout's first change may be months old: time begins with that.
+func timed(states []recording.Object, rollout string) (all facts, base time.Time) {
+	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
+	for i, o := range states {
+		before := latest
+		for _, m := range stamp.FindAllSubmatch(o.Body, -1) {
+			if t, err := time.Parse(time.RFC3339, string(m[1])); err == nil && t.After(latest) {
+				latest = t
+			}
+		}
+		times[i] = latest
+		if o.Resource == rollback.Rollouts && o.Namespace+"/"+o.Name == rollout {
+			if met++; met == 1 {
+				states[i].Change = recording.Listed
+			}
+		}
+		if met > 1 && base.IsZero() && latest.After(before) {
+			base = latest
+		}
+	}
+	base = cmp.Or(base, latest)
+	for i := range states {
+		all.add(times[i].Sub(base), recording.Fact{Object: &states[i]})
+	}
+	return all, base
+}

@@ -1,0 +1,97 @@
+package job
+
+import (
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// What a pod and the program in it agree on.
+const (
+	// Verb is the command that carries an order out.
+	Verb = "work"
+	// Variables of the environment: Kubernetes sets the first.
+	IndexVariable = "JOB_COMPLETION_INDEX"
+	PodVariable   = "RECKON_POD"
+	NodeVariable  = "RECKON_NODE"
+	// exitUsage is the code of a pod whose image will not do, however often it is tried.
+	exitUsage = 2
+)
+
+const (
+	container = "reckon"
+	// retries is how often a shard is begun again after its pod was killed; evictions do not count.
+	retries = 3
+	// memory is that of one run, in bytes: a control plane takes 1 GB.
+	memory = 1536 << 20
+	// lingers is how long the logs of a Job that nobody removed can still be fetched.
+	lingers = 24 * time.Hour
+)
+
+// manifest is the Job of an order. It meets the restricted Pod Security Standard.
+func (j *Job) manifest(o Order, keep bool) (*batchv1.Job, error) {
+	pod, err := j.pod(o)
+	if err != nil {
+		return nil, err
+	}
+	labels := map[string]string{"app.kubernetes.io/name": "reckon"}
+	shards := int32(len(o.Shards))
+	out := &batchv1.Job{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
+		ObjectMeta: metav1.ObjectMeta{Name: j.Name, Namespace: j.Namespace, Labels: labels},
+		Spec: batchv1.JobSpec{
+			CompletionMode: new(batchv1.IndexedCompletion), Completions: &shards, Parallelism: &shards,
+			BackoffLimitPerIndex: new(int32(retries)), ActiveDeadlineSeconds: new(int64(o.deadline().Seconds())),
+			PodFailurePolicy: &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{
+				{Action: batchv1.PodFailurePolicyActionIgnore, OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{
+					{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}},
+				{Action: batchv1.PodFailurePolicyActionFailIndex, OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{
+					Operator: batchv1.PodFailurePolicyOnExitCodesOpIn, Values: []int32{exitUsage}}},
+			}},
+			Template: corev1.PodTemplateSpec{Spec: pod, ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{
+				"app.kubernetes.io/name":  "reckon",
+				"sidecar.istio.io/inject": "false", // a sidecar would keep the pod from ending
+			}}},
+		},
+	}
+	if !keep {
+		out.Spec.TTLSecondsAfterFinished = new(int32(lingers.Seconds()))
+	}
+	return out, nil
+}
+
+// deadline ends a Job that nobody follows and that gets nowhere. It is enough for a cluster
+// that has room for one pod at a time.
+func (o Order) deadline() time.Duration {
+	out := time.Hour
+	for _, shard := range o.Shards {
+		for _, l := range shard {
+			out += (1 + retries) * l.Cell.Expected()
+		}
+	}
+	return out
+}
+
+func (j *Job) pod(o Order) (corev1.PodSpec, error) {
+	args, err := o.Args()
+	field := func(name, path string) corev1.EnvVar {
+		return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
+	}
+	share := corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewMilliQuantity(j.MilliCPU*int64(o.Parallel), resource.DecimalSI),
+		corev1.ResourceMemory: *resource.NewQuantity(memory*int64(o.Parallel), resource.BinarySI),
+	}
+	return corev1.PodSpec{
+		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+		SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
+		Containers: []corev1.Container{{
+			Name: container, Image: j.Image, Args: append([]string{Verb}, args...),
+			Env:             []corev1.EnvVar{field(PodVariable, "metadata.name"), field(NodeVariable, "spec.nodeName")},
+			Resources:       corev1.ResourceRequirements{Requests: share, Limits: share},
+			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
+		}},
+	}, err
+}

@@ -1,0 +1,39 @@
+package scenarios_test
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/doctored"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+)
+
+func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
+	for name, c := range map[string]struct {
+		broken bool
+		// every is how often the pod stands still for 70 ms.
+		every time.Duration
+		want  judge.Outcome
+	}{
+		"throttled in each period": {true, 100 * time.Millisecond, judge.Invalid},
+		"now and then":             {true, 500 * time.Millisecond, judge.Fail},
+		"and all holds":            {false, 100 * time.Millisecond, judge.Pass},
+	} {
+		tp := doctored.Load(t, "../results/baselines/applies/shared-budget-one-pod-each-1")
+		for _, f := range tp.Facts {
+			if c.broken && f.Call != nil {
+				f.Call.Code = 201
+			}
+		}
+		for at, end := c.every, tp.Facts[len(tp.Facts)-1].At(); at < end; at += c.every {
+			tp.Facts = append(tp.Facts, recording.Fact{T: int64(at), Late: &recording.Late{Sampler: recording.PodSampler, ByNS: int64(70 * time.Millisecond)}})
+		}
+		slices.SortStableFunc(tp.Facts, func(a, b recording.Fact) int { return cmp.Compare(a.T, b.T) })
+		if v := tp.Verdict(); v.Outcome != c.want {
+			t.Errorf("%s: %s, want %s: %v", name, v.Outcome, c.want, v.Reasons)
+		}
+	}
+}
