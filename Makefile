@@ -57,7 +57,7 @@ RANDOM_ON ?= v1.10.1
 RANDOM_SEED ?= 1
 test-random: build
 	$(SHARED) $(GO) run ./drills/random -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
-	$(RECKON) run bin/random.yaml --parallel 5
+	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON) --parallel 5
 
 # Packages whose goroutines share memory. Programs that they start have no race detector.
 test-race: components

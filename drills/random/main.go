@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -37,14 +38,14 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		fmt.Printf("  - {name: rollout, label: script %d.%d, matrix: {%s: [%s]}, params: %s}\n", *seed, n+1, scenario.ArgoRollouts, *version, params)
+		fmt.Printf("  - {name: rollout, label: s%d-%d, params: {%s}}\n", *seed, n+1, params)
 	}
 }
 
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
 
 // cell draws parameters until the scenario takes them. Rollouts are small, as pods become ready one by one.
-func cell(random *rand.Rand, version string) ([]byte, error) {
+func cell(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {
 		p := &rollout.Params{
@@ -56,11 +57,11 @@ func cell(random *rand.Rand, version string) ([]byte, error) {
 		}
 		steps := pick(random, `[50, "pause forever", 100]`, `[20, "pause forever", 60, "pause forever"]`, `[25, 50, 75, "pause forever"]`, `[10, "pause forever"]`)
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
-			return nil, err
+			return "", err
 		}
 		p.Script = (&faults.Rollout{Rules: rules, Spec: p.Model()}).Random(random, 2+random.IntN(mostMoves-1))
 		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
-			return json.Marshal(p)
+			return strings.ReplaceAll(strings.Join(scenario.Settings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
 		}
 	}
 }

@@ -67,6 +67,8 @@ type Gate struct {
 	Fleet     string `json:"fleet,omitempty"`
 	// Baselines has the runs of From, where they are not part of the campaign.
 	Baselines string `json:"baselines,omitempty"`
+	// Search is how many scripts of a search are cells too.
+	Search int `json:"search,omitempty"`
 }
 
 // Pods are those of a Job on a cluster of somebody's.

@@ -79,8 +79,8 @@ A bundle carries components to machines without a network, Go or any of these.`,
 // defaultComponents are what the default drill needs.
 var defaultComponents = []string{"etcd", "kwok", "kubernetes", "argo-rollouts"}
 
-// requests are the components that are named, and those of drills.
-func (a *app) requests(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
+// requestsOf are the components that are named, and those of drills.
+func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
 	if len(args)+len(drills) == 0 {
 		args = defaultComponents
 	}
@@ -93,7 +93,7 @@ func (a *app) requests(ctx context.Context, args, drills []string) ([]toolchain.
 		out = append(out, req)
 	}
 	for _, drill := range drills {
-		p, err := a.plan(ctx, drill, plan.Overrides{})
+		p, err := planOf(ctx, drill, plan.Overrides{})
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func (a *app) requests(ctx context.Context, args, drills []string) ([]toolchain.
 }
 
 func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
-	requests, err := a.requests(ctx, args, f.drills)
+	requests, err := requestsOf(ctx, args, f.drills)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ const longestReason = 200
 var (
 	planned = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
 		"context", "on", "namespace", "image", "shards", "cpu"}
-	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded"}
+	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
 )
 
 // resumable gives a command the flag to go on with a campaign.
@@ -304,7 +304,7 @@ func (w *work) takeUp(ctx context.Context, c *campaign.Campaign) (*plan.Plan, []
 	if w.flags.Parallel > 0 {
 		o.Parallel = w.flags.Parallel
 	}
-	p, err := w.plan(ctx, c.Drill, o)
+	p, err := planOf(ctx, c.Drill, o)
 	if err != nil {
 		return nil, nil, differsUnlessEnded(ctx, c, err)
 	}

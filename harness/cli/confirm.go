@@ -104,3 +104,26 @@ func playedBy(r suite.Result) played {
 	}
 	return out
 }
+
+// gateMoves is how long the scripts are that a gate searches: a second or two.
+const gateMoves = 4
+
+// addFound gives both versions of a gate the cells that no drill can have: scripts that end otherwise.
+func (f *gateFlags) addFound(ctx context.Context, p gatePlan) error {
+	if f.component != scenario.ArgoRollouts || f.search < 0 {
+		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
+	}
+	o := plan.Overrides{Rollout: f.Rollout, Kubernetes: f.Kubernetes, Repeat: f.Repeat}
+	s, err := seek(ctx, &searchFlags{Overrides: o, from: f.from, to: f.to, moves: gateMoves, most: f.search})
+	if err != nil {
+		return err
+	}
+	found, err := s.runs(s.told(s.answer(ctx)).Faults)
+	if err != nil {
+		return err
+	}
+	for pair := range slices.Chunk(found.Cells, len(s.versions)) {
+		p.old.Cells, p.new.Cells = append(p.old.Cells, pair[0]), append(p.new.Cells, pair[1])
+	}
+	return nil
+}

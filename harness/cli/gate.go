@@ -30,6 +30,8 @@ import (
 type gateFlags struct {
 	plan.Overrides
 	drill, fleet, baselines, recorded, results, output, resume string
+	// search is how many scripts of a search are cells too.
+	search int
 
 	component, from, to string
 }
@@ -112,6 +114,8 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&f.fleet, "fleet", "", "manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
 	baselinesFlag(cmd, &f.baselines, "take the old version's runs from this directory of recordings in place of running it")
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+	cmd.Flags().IntVar(&f.search, "search", 0, "argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
+	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
 	return cmd
 }
@@ -164,7 +168,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 	joined, _ := p.joined(f)
 	s := w.suite(joined)
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
-		of := &campaign.Gate{Component: f.component, From: f.from, To: f.to, Fleet: f.fleet, Baselines: f.baselines}
+		of := &campaign.Gate{Component: f.component, From: f.from, To: f.to, Fleet: f.fleet, Baselines: f.baselines, Search: f.search}
 		if err := w.begin(campaign.Manifest{Drill: f.drill, Overrides: f.Overrides, Gate: of, Plan: joined}, cells); err != nil {
 			return err
 		}
@@ -185,7 +189,7 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 	}
 	again := gateFlags{
 		Overrides: c.Overrides, drill: c.Drill, results: f.results, output: f.output,
-		component: c.Gate.Component, from: c.Gate.From, to: c.Gate.To, fleet: c.Gate.Fleet, baselines: c.Gate.Baselines,
+		component: c.Gate.Component, from: c.Gate.From, to: c.Gate.To, fleet: c.Gate.Fleet, baselines: c.Gate.Baselines, search: c.Gate.Search,
 	}
 	p, err := again.plan(ctx)
 	if err != nil {
@@ -287,6 +291,9 @@ func (a *app) decide(f *gateFlags, sides [3][]report.Run, codes []int) error {
 func (f *gateFlags) plan(ctx context.Context) (gatePlan, error) {
 	return atOnce(ctx, func() (gatePlan, error) {
 		p, err := f.makePlan()
+		if err == nil && f.search != 0 {
+			err = f.addFound(ctx, p)
+		}
 		return p, usage(err)
 	})
 }

@@ -131,7 +131,7 @@ func readEvidence(paths []string) ([]evidence.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []evidence.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := a.plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
+		p, err := planOf(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err
 		}

@@ -36,7 +36,7 @@ is written. -o role prints Roles with the rights that it takes.`,
 			if yours.context != "" || output == roleOutput {
 				return a.planStaged(cmd.Context(), args[0], yours, o, output)
 			}
-			p, err := a.plan(cmd.Context(), args[0], o)
+			p, err := planOf(cmd.Context(), args[0], o)
 			if err != nil {
 				return err
 			}

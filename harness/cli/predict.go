@@ -33,7 +33,7 @@ func newPredict(a *app) *cobra.Command {
 			if slices.Contains(scenarios.Names(), name) { // also where a drill has the same name
 				name = drills.ScenarioPrefix + name
 			}
-			p, err := a.plan(cmd.Context(), name, o)
+			p, err := planOf(cmd.Context(), name, o)
 			if err != nil {
 				return err
 			}

@@ -162,7 +162,7 @@ func (f *runFlags) check() error {
 	return suite.CheckFilters(f.label, f.versions)
 }
 
-func (a *app) plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
+func planOf(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
 	return atOnce(ctx, func() (*plan.Plan, error) {
 		d, err := drills.Find(arg)
 		if err != nil {
@@ -189,7 +189,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err := f.check(); err != nil {
 		return usage(err)
 	}
-	p, err := a.plan(ctx, arg, f.Overrides)
+	p, err := planOf(ctx, arg, f.Overrides)
 	if err != nil {
 		return err
 	}

@@ -148,17 +148,11 @@ type sought struct {
 }
 
 func (a *app) search(ctx context.Context, f *searchFlags) error {
-	s, err := a.seek(ctx, f)
+	s, err := seek(ctx, f)
 	if err != nil {
 		return err
 	}
-	r := faults.Rollout{Rules: rulesOf(s.versions[0]), Spec: s.params.Model(), Limits: s.limits}
-	var answer faults.Answer
-	if len(s.versions) == 1 {
-		answer = r.Search(ctx, f.moves)
-	} else {
-		answer = r.Compare(ctx, rulesOf(s.versions[1]), f.moves)
-	}
+	answer := s.answer(ctx)
 	out := s.told(answer)
 	codes := []int{ExitPass}
 	if len(answer.Faults) > 0 {
@@ -186,13 +180,21 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	return &exitError{code: out.ExitCode}
 }
 
+func (s *sought) answer(ctx context.Context) faults.Answer {
+	r := faults.Rollout{Rules: rulesOf(s.versions[0]), Spec: s.params.Model(), Limits: s.limits}
+	if len(s.versions) == 1 {
+		return r.Search(ctx, s.moves)
+	}
+	return r.Compare(ctx, rulesOf(s.versions[1]), s.moves)
+}
+
 func rulesOf(version string) rollouts.Rules {
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(version))
 	return rules
 }
 
 // seek reads what the search is about, as a run of the scenario would.
-func (a *app) seek(ctx context.Context, f *searchFlags) (*sought, error) {
+func seek(ctx context.Context, f *searchFlags) (*sought, error) {
 	limits, err := f.limits()
 	if err != nil {
 		return nil, usage(err)
@@ -203,7 +205,7 @@ func (a *app) seek(ctx context.Context, f *searchFlags) (*sought, error) {
 	if f.from != "" {
 		o.Versions = []string{scenario.ArgoRollouts + "=" + f.to}
 	}
-	p, err := a.plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), o)
+	p, err := planOf(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), o)
 	if err != nil {
 		return nil, err
 	}

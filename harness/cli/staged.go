@@ -32,7 +32,7 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*s
 		return nil, usage(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
 	}
 	o.Rollout, o.Versions = "", nil // are those of the cluster
-	p, err := a.plan(ctx, arg, o)
+	p, err := planOf(ctx, arg, o)
 	if err != nil {
 		return nil, err
 	}

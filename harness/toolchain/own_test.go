@@ -77,7 +77,7 @@ func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
 		sameAsInTheRepository(t, c)
 		cmd := exec.CommandContext(t.Context(), "go", append([]string{"vet", "-mod=readonly"}, c.packages()...)...)
 		// As components are built: so the compile cache has what they import.
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath", "CGO_ENABLED=0")
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", c.Name, err, out)
 		}

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/tier"
 )
 
 // oracleViews is how many random views the model and the real controller are compared in.
@@ -27,6 +29,21 @@ func TestReconcileIsThatOfTheRealController(t *testing.T) {
 	if os.Getenv("RECKON_TEST_BINARIES") == "" {
 		t.Skip("RECKON_TEST_BINARIES is not set: `make components` fills the compile cache, `make test` sets it")
 	}
+	// One of each minor version; all but the pinned one are compiled from nothing.
+	for _, release := range []string{"v1.31.4", "v1.32.3", "v1.33.4", pinned, "v1.35.4", "v1.36.3", "v1.37.2"} {
+		t.Run(release, func(t *testing.T) {
+			if release != pinned {
+				tier.NeedWide(t)
+			}
+			agreesWith(t, buildOracle(t, release))
+		})
+	}
+}
+
+// pinned is the release whose requirements are committed.
+const pinned = "v1.34.3"
+
+func agreesWith(t *testing.T, oracle string) {
 	views := randomViews()
 	var in bytes.Buffer
 	for _, v := range views {
@@ -34,7 +51,7 @@ func TestReconcileIsThatOfTheRealController(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.CommandContext(t.Context(), buildOracle(t))
+	cmd := exec.CommandContext(t.Context(), oracle)
 	cmd.Stdin, cmd.Stderr = &in, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
@@ -65,9 +82,19 @@ func TestReconcileIsThatOfTheRealController(t *testing.T) {
 	t.Logf("writes compared: %v", rules)
 }
 
-// buildOracle compiles in a module with the same requirements and flags as the build of
-// the control plane, so that the compile cache has all but the last package.
-func buildOracle(t *testing.T) string {
+// ofRelease makes of the pinned go.mod one that leaves all but Kubernetes' own modules to the go command.
+func ofRelease(pin []byte, release string) []byte {
+	var out []byte
+	for line := range bytes.Lines(pin) {
+		if !bytes.Contains(line, []byte("// indirect")) {
+			out = append(out, bytes.ReplaceAll(line, []byte(pinned[len("v1"):]), []byte(release[len("v1"):]))...)
+		}
+	}
+	return out
+}
+
+// buildOracle compiles in a module with the requirements of a control plane.
+func buildOracle(t *testing.T, release string) string {
 	t.Helper()
 	dir := t.TempDir()
 	pins := filepath.Join("..", "..", "toolchain", "pins", "kubernetes")
@@ -80,6 +107,9 @@ func buildOracle(t *testing.T) string {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if to == "go.mod" && release != pinned {
+			text = ofRelease(text, release)
+		}
 		if err := os.WriteFile(filepath.Join(dir, to), text, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -89,9 +119,9 @@ func buildOracle(t *testing.T) string {
 		t.Fatal(err)
 	}
 	program := filepath.Join(dir, "oracle")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=readonly", "-trimpath", "-buildvcs=false", "-o", program, ".")
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", program, ".")
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-mod=readonly", "GOTOOLCHAIN=local")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOTOOLCHAIN=local")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
