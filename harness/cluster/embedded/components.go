@@ -86,8 +86,9 @@ func (b blueprint) spec(component string) process.Spec {
 	case apiServerName:
 		spec.Args = b.apiServer()
 		// A quarter of the CPU time of a start is garbage collection. This costs
-		// 100 MB; the limit keeps a long drill from growing on.
-		spec.Env = append(spec.Env, "GOGC=400", "GOMEMLIMIT=512MiB")
+		// 100 MB; the limit keeps a long drill from growing on. With 512 MiB the CRDs of Argo
+		// Rollouts had it collect all the time.
+		spec.Env = append(spec.Env, "GOGC=400", "GOMEMLIMIT=640MiB")
 	case controllerManagerName:
 		spec.Args = b.controllerManager()
 	case schedulerName:

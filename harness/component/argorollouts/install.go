@@ -41,6 +41,7 @@ func Install(ctx context.Context, config *rest.Config, assets string, opts ...In
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, crd := range objects {
+		undescribe(crd.Object)
 		group.Go(func() error { return client.ApplyCRD(ctx, crd) })
 	}
 	group.Go(func() error { return client.EnsureNamespace(ctx, Namespace) })
@@ -65,6 +66,24 @@ func crdsOf(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 		objects = append(objects, found...)
 	}
 	return objects, nil
+}
+
+// undescribe takes out of a schema what only `kubectl explain` reads: two thirds of the 3 MB of
+// v1.10, which the API server goes through many times. A field of that name is a schema, no text.
+func undescribe(node any) {
+	switch node := node.(type) {
+	case map[string]any:
+		if _, text := node["description"].(string); text {
+			delete(node, "description")
+		}
+		for _, child := range node {
+			undescribe(child)
+		}
+	case []any:
+		for _, child := range node {
+			undescribe(child)
+		}
+	}
 }
 
 // wanted leaves out what no controller under test looks at: of Istio's CRDs,

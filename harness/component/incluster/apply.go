@@ -10,12 +10,10 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -137,27 +135,36 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 	return c.AwaitEstablished(ctx, crd.GetName())
 }
 
-// AwaitEstablished waits until the API server serves the resources of a CRD: a
-// matter of milliseconds.
+// AwaitEstablished waits until the API server serves the resources of a CRD. It watches: a CRD
+// can have half a megabyte, and asking for it again and again keeps the server from its work.
 func (c *Client) AwaitEstablished(ctx context.Context, crd string) error {
-	for {
-		o, err := c.Dynamic.Resource(crds).Get(ctx, crd, metav1.GetOptions{})
-		if err == nil && established(o) {
-			return nil
-		}
-		if cause := sleep(ctx, poll/10); cause != nil {
+	for !c.seesEstablished(ctx, crd) {
+		if cause := sleep(ctx, poll); cause != nil {
 			return fmt.Errorf("waiting for CRD %s to be established: %w", crd, cause)
 		}
 	}
+	return nil
+}
+
+func (c *Client) seesEstablished(ctx context.Context, crd string) bool {
+	w, err := c.Dynamic.Resource(crds).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + crd})
+	if err != nil {
+		return false
+	}
+	defer w.Stop()
+	for event := range w.ResultChan() {
+		if o, ok := event.Object.(*unstructured.Unstructured); ok && established(o) {
+			return true
+		}
+	}
+	return false
 }
 
 func established(o *unstructured.Unstructured) bool {
-	var crd apiextensionsv1.CustomResourceDefinition
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &crd); err != nil {
-		return false
-	}
-	return slices.ContainsFunc(crd.Status.Conditions, func(c apiextensionsv1.CustomResourceDefinitionCondition) bool {
-		return c.Type == apiextensionsv1.Established && c.Status == apiextensionsv1.ConditionTrue
+	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
+	return slices.ContainsFunc(conditions, func(one any) bool {
+		c, _ := one.(map[string]any)
+		return c["type"] == "Established" && c["status"] == "True"
 	})
 }
 
