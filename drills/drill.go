@@ -53,9 +53,12 @@ type Spec struct {
 	Cluster Cluster `json:"cluster,omitempty"`
 	Repeat  int     `json:"repeat,omitempty"`
 	// Parallel is how many runs are under way at a time.
-	Parallel  int        `json:"parallel,omitempty"`
-	Scenarios []Scenario `json:"scenarios"`
-	Gate      judge.Gate `json:"gate,omitempty"`
+	Parallel int `json:"parallel,omitempty"`
+	// Releases are versions by component for each scenario that it takes part in, unless its
+	// matrix has others.
+	Releases  map[string][]any `json:"releases,omitempty"`
+	Scenarios []Scenario       `json:"scenarios"`
+	Gate      judge.Gate       `json:"gate,omitempty"`
 }
 
 // Cluster says what the drill runs on.
@@ -229,6 +232,7 @@ func (d *Drill) validateScenarios() error {
 	if len(d.Spec.Scenarios) == 0 {
 		return orRoot(d.Node("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s", strings.Join(scenarios.Names(), ", "))
 	}
+	var components []string
 	for i, sc := range d.Spec.Scenarios {
 		node := d.ScenarioNode(i)
 		s, err := scenarios.Get(sc.Name)
@@ -240,6 +244,20 @@ func (d *Drill) validateScenarios() error {
 		}
 		if err := checkKeys(node, sc, s); err != nil {
 			return err
+		}
+		components = append(components, scenario.Versioned(s, cluster.Offered(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
+	}
+	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
+}
+
+// checkReleases refuses those that no cell would get.
+func (d *Drill) checkReleases(components []string) error {
+	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
+		switch node := d.Node("spec", "releases", key); {
+		case !slices.Contains(components, key):
+			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s", nearest.Hint(key, components), strings.Join(components, ", "))
+		case len(d.Spec.Releases[key]) == 0:
+			return node.Errorf("the list is empty, so there would be no cell")
 		}
 	}
 	return nil

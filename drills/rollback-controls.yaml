@@ -7,34 +7,29 @@ metadata:
 spec:
   cluster: {provider: embedded, kubernetes: v1.37.2}
   parallel: 2
+  releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
   - name: rollback-window-abort
     label: abort
     params: {escape: abort, atWeight: 100}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: rollback-window-abort
     label: promote --full
     params: {escape: promote-full}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # No rollbackWindow: the steps are walked.
   - name: rollback-window
     label: no window
     params: {rollbackWindow: 0}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The old ReplicaSet is still up inside scaleDownDelaySeconds: no exposure.
   - name: rollback-window
     label: old ReplicaSet running
     params: {oldReplicaSet: running, scaleDownDelaySeconds: 30}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The stable version, v2, is scaled down with the weight: there is no way back left.
   - name: rollback-window
     label: dynamicStableScale
     params: {dynamicStableScale: true}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The last setWeight removed, alone, absent, and followed by a pause.
   - name: rollback-window
     matrix:
-      argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]
       steps:
       - [5, pause]
       - [100]

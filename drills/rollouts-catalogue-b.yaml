@@ -9,164 +9,139 @@ metadata:
 spec:
   cluster: {provider: embedded, kubernetes: v1.37.2}
   parallel: 2
+  releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
   # A preview of one pod, approved by hand.
   - name: blue-green
     label: approved
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # A promotion by hand begins the wait anew.
   - name: blue-green
     label: promoted before its seconds
     params: {approval: seconds, promoteEarly: true, previewReplicaCount: 0}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: blue-green
     label: aborted
     params: {course: abort}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # Up to v1.9 a retry inside the delay needs no approval.
   - name: blue-green
     label: retried
     params: {course: retry, previewReplicaCount: 0}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The second version is scaled up to all replicas on its way out.
   - name: blue-green
     label: superseded
     params: {course: superseded}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The third version needs no approval.
   - name: blue-green
     label: superseded after its approval
     params: {course: superseded-approved, scaleDownDelaySeconds: 24}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # Up to v1.9 it never ends.
   - name: blue-green
     label: "3304"
     params: {course: rollback, rollbackWindow: 3, previewReplicaCount: 0, scaleDownDelaySeconds: 2}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: blue-green
     label: 3304 with promote --full
     params: {course: rollback, rollbackWindow: 3, previewReplicaCount: 0, promoteFull: true, scaleDownDelaySeconds: 2}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: blue-green
     label: rolled back early
     params: {course: rollback-early, previewReplicaCount: 0}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # A preview of one pod: the pods that are still up are scaled down to it.
   - name: blue-green
     label: rolled back early to a preview
     params: {course: rollback-early}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: blue-green
     label: rolled back early with a pod missing
     params: {course: rollback-early, previewReplicaCount: 0, missingPods: 1}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # Up to v1.9 the way forward again needs no approval.
   - name: blue-green
     label: forward again
     params: {course: forward-again, previewReplicaCount: 0}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The active ReplicaSet is resized at once, the preview is not.
   - name: blue-green
     label: "4552"
     params: {course: scaled, scaleDownDelaySeconds: 2}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
 
   # A third version while the second is paused; by subsets it is the case of #4775 and #4534.
   - name: canary-superseded
     label: third
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], routing: [services, subsets]}
+    matrix: {routing: [services, subsets]}
   # With one pod of the stable version missing: #4390.
   - name: canary-superseded
     label: third with a stable pod missing
     params: {missingPods: 1}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], routing: [services, subsets]}
+    matrix: {routing: [services, subsets]}
   - name: canary-superseded
     label: "3372"
     params: {dynamicStableScale: true, replicas: 4, steps: [75, pause forever, 100]}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: canary-superseded
     label: back to the first
     params: {course: back-to-first, missingPods: 2}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], routing: [services, subsets]}
+    matrix: {routing: [services, subsets]}
   # The stable version has lost most of its pods by then.
   - name: canary-superseded
     label: "3020"
     params: {course: back-to-first, dynamicStableScale: true, steps: [80, pause forever, 100]}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # The second was promoted before: back to the first while the third is paused.
   - name: canary-superseded
     label: "4612"
     params: {course: back-to-older, rollbackWindow: 3, routing: subsets, steps: [10, pause forever, 70]}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # One ReplicaSet is in between: a window of one does not reach so far back.
   - name: canary-superseded
     label: the first after the third
     params: {course: third-then-first}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], rollbackWindow: [1, 2]}
+    matrix: {rollbackWindow: [1, 2]}
   # The second was never promoted: in the window it is promoted without its steps.
   - name: canary-superseded
     label: the second after the third
     params: {course: third-then-second}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], rollbackWindow: [0, 3]}
+    matrix: {rollbackWindow: [0, 3]}
   - name: canary-superseded
     label: degraded from the beginning
     params: {course: degraded, missingPods: 6}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], routing: [services, subsets]}
+    matrix: {routing: [services, subsets]}
 
   - name: canary-steps-edited
     label: a smaller weight
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], routing: [services, subsets]}
+    matrix: {routing: [services, subsets]}
   - name: canary-steps-edited
     label: a larger weight
     params: {newSteps: [80, pause forever, 100]}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: canary-steps-edited
     label: longer
     params: {newSteps: [50, pause forever, 70, pause forever, 100]}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: canary-steps-edited
     label: none
     params: {newSteps: []}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: canary-steps-edited
     label: replicas
     params: {edit: replicas}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], newReplicas: [4, 16]}
+    matrix: {newReplicas: [4, 16]}
   - name: canary-steps-edited
     label: no replicas
     params: {edit: replicas, newReplicas: 0, scaleBack: true}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
 
   # A VirtualService with one route that has a name, and a Rollout that lists none.
   - name: canary-routing
     label: "4055"
     params: {routes: omitted}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # With a managed route beside it no version patches it.
   - name: canary-routing
     label: 4055 with a managed route
     params: {routes: omitted, header: scaled}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   - name: canary-routing
     label: two VirtualServices and an edit
     params: {virtualServices: 2, course: edited}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # A managed route from its step to the promotion, as the first step, and removed by a step.
   - name: canary-routing
     label: managed route
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1], header: [first, scaled, removed]}
+    matrix: {header: [first, scaled, removed]}
   # The canary's pods are gone for a moment: the route goes with them, for good.
   - name: canary-routing
     label: "4716"
     params: {header: scaled, course: canary-lost}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # A third version while the second's managed route is there.
   - name: canary-routing
     label: "3617"
     params: {header: scaled, course: third}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   # With a stable pod missing the step is over without its route.
   - name: canary-routing
     label: "4561"
     params: {header: scaled, course: degraded}
-    matrix: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}

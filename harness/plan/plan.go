@@ -232,7 +232,7 @@ func cellsOf(d *drills.Drill, i int, w wishes) ([]Cell, error) {
 	if err := checkAbsent(d, sc, node, s, w); err != nil {
 		return nil, err
 	}
-	axes := axesOf(sc, node, s, w, w.on(d))
+	axes := axesOf(d, sc, node, s, w)
 	if cellCount(axes) > maxCells {
 		return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
 	}
@@ -272,20 +272,23 @@ func cellCount(axes []axis) int {
 }
 
 // axesOf sorts components before parameters, each by name, so that plans are stable.
-func axesOf(sc drills.Scenario, node strict.Node, s scenario.Scenario, w wishes, on cluster.Capabilities) []axis {
+func axesOf(d *drills.Drill, sc drills.Scenario, node strict.Node, s scenario.Scenario, w wishes) []axis {
 	var out []axis
 	add := func(key string) {
-		a := axis{key: key, values: sc.Matrix[key]}
+		a, list := axis{key: key, values: sc.Matrix[key]}, node.Find("matrix", key)
+		if a.values == nil {
+			a.values, list = d.Spec.Releases[key], d.Node("spec", "releases", key)
+		}
 		for j := range a.values {
-			a.at = append(a.at, place{node: node.Find("matrix", key).Index(j)})
+			a.at = append(a.at, place{node: list.Index(j)})
 		}
 		out = append(out, a)
 	}
-	versioned := scenario.Versioned(s, on)
+	versioned := scenario.Versioned(s, w.on(d))
 	for _, component := range versioned {
 		if v, ok := w.versions[component]; ok {
 			out = append(out, axis{key: component, values: []any{v.version}, at: []place{{flag: v.flag}}})
-		} else if _, ok := sc.Matrix[component]; ok {
+		} else if sc.Matrix[component] != nil || d.Spec.Releases[component] != nil {
 			add(component)
 		}
 	}
