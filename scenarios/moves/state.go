@@ -23,11 +23,12 @@ type state struct {
 	weights   map[string]int         // by VirtualService
 	header    bool
 	selectors map[string]string // hash by Service
+	subsets   map[string]string // hash by subset
 }
 
 // now is the state as it was recorded last.
 func (s *script) now() state {
-	out := state{weights: map[string]int{}, sets: map[string]series.View{}, versions: map[string]string{}, selectors: map[string]string{}}
+	out := state{weights: map[string]int{}, sets: map[string]series.View{}, versions: map[string]string{}, selectors: map[string]string{}, subsets: map[string]string{}}
 	s.each(rollback.Rollouts, func(v series.View) { out.rollout = v })
 	s.each(rollback.ReplicaSets, func(v series.View) {
 		version := v.Spec.Template.Metadata.Labels[stage.VersionLabel]
@@ -38,6 +39,11 @@ func (s *script) now() state {
 		out.versions[v.Metadata.Labels[hashLabel]] = version
 	})
 	s.each(rollback.Services, func(v series.View) { out.selectors[v.Metadata.Name] = selected(&v) })
+	s.each(rollback.DestinationRules, func(v series.View) {
+		for _, subset := range v.Spec.Subsets {
+			out.subsets[subset.Name] = subset.Labels[hashLabel]
+		}
+	})
 	s.each(rollback.VirtualServices, func(v series.View) {
 		if weight, ok := s.names().weight(v.Metadata.Name, s.Spec.Routing)(&v); ok {
 			out.weights[v.Metadata.Name] = int(weight.Num)
@@ -72,7 +78,9 @@ func (st state) differs(p Plan, want rollouts.Row) string {
 	note("stable", st.versions[st.rollout.Status.StableRS], want.Stable)
 	note("paused", len(st.rollout.Status.PauseConditions) > 0, want.Paused)
 	note("abort", st.rollout.Status.Abort, want.Abort)
+	available := 0
 	for _, version := range slices.Sorted(maps.Keys(want.Size)) {
+		available += want.Available[version]
 		rs, size := st.sets[version], 0
 		if rs.Spec.Replicas != nil {
 			size = *rs.Spec.Replicas
@@ -95,6 +103,19 @@ func (st state) differs(p Plan, want rollouts.Row) string {
 			note("second weight", st.weights[names.second], want.Second)
 		}
 		note("header", st.header, want.Header)
+	}
+	// Passes that failed over subsets are tried again up to 10 s later: a controller that
+	// writes nothing may not have looked yet.
+	if p.Spec.Routing == rollouts.RoutingSubsets {
+		note("subsets", rollouts.Subsets{Canary: st.versions[st.subsets[names.canarySubset]], Stable: st.versions[st.subsets[names.stableSubset]]}, want.Subsets)
+		for _, c := range st.rollout.Status.Conditions {
+			if want.Paused && c.Type == "Progressing" {
+				note("the reason of Progressing", c.Reason, rollouts.ReasonPaused)
+			}
+		}
+		if want.Err == "" {
+			note("available by the status", st.rollout.Status.AvailableReplicas, available)
+		}
 	}
 	if i := st.rollout.Status.CurrentStepIndex; i != nil {
 		note("step", *i, want.Index)

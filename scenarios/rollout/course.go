@@ -392,8 +392,13 @@ func (c *Course) lose(pods Pods) {
 	if n < pods.Pods {
 		c.note("there are %d then, and all of them are lost", n)
 	}
-	c.miss(rs.Version, c.lost[rs.Version]+n)
-	c.do(moves.Ready(rs.Version, rs.Available-n))
+	// No API takes several pods at once, and it would be chance which of their numbers the
+	// controller answers to: so it gets to see all.
+	for ; n > 0 && rs.Available > 0; n-- {
+		c.miss(rs.Version, c.lost[rs.Version]+1)
+		c.do(moves.Ready(rs.Version, rs.Available-1))
+		rs, _ = c.Machine().ReplicaSet(rs.Version)
+	}
 }
 
 func (c *Course) regain(pods Pods) {

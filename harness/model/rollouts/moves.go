@@ -57,7 +57,8 @@ func (mv Move) String() string {
 // A Stop is where the controller has come to rest after a move.
 type Stop struct {
 	Move Move
-	// Row is the state; its Pass is -1 where the controller did not come to rest.
+	// Row is the state; its Pass is -1 where the controller did not come to rest, its Err why
+	// each further pass fails.
 	Row Row
 	// Rows is how many rows the trace has by then.
 	Rows int
@@ -158,7 +159,7 @@ func (p *Player) Make(mv Move) Stop {
 		last = r
 	}
 	out := Stop{Flips: flips, Move: mv, Row: p.Machine.row(), Rows: len(rows), Restless: rows[len(rows)-1].HasEvent(EventSwitch)}
-	if !rest {
+	if out.Row.Err = rows[len(rows)-1].Err; !rest {
 		out.Row.Pass = -1
 	}
 	p.stops = append(p.stops, out)
