@@ -96,7 +96,9 @@ func (c course) advice(leg int) string {
 		return schedule
 	case effect == rollouts.Restarted:
 		return "before, promote or abort its update; or let it go through its steps again"
-	case effect == rollouts.Rewritten:
+	case effect == rollouts.Degraded:
+		return "before, name the VirtualService as name.namespace: else the Rollout is neither updated nor scaled any more"
+	case effect == rollouts.Rewritten, effect == rollouts.Recovered:
 		return "nothing: no pod is made or ended"
 	}
 	return ""

@@ -203,7 +203,8 @@ func predicted(of []course, leg int) string {
 func counted(n map[string]int) string {
 	var out []string
 	for _, what := range []string{
-		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed), string(rollouts.Reverted), otherwise, untested,
+		string(rollouts.Untouched), string(rollouts.Rewritten), string(rollouts.Restarted), string(rollouts.Redeployed), string(rollouts.Reverted),
+		string(rollouts.Degraded), string(rollouts.Recovered), otherwise, untested,
 	} {
 		if n[what] > 0 {
 			out = append(out, fmt.Sprintf("%d %s", n[what], what))

@@ -3,6 +3,7 @@ package upgradenoop
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/fleet"
@@ -86,7 +87,7 @@ func memberOf(ro fleet.Object) Member {
 		m.Pauses = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
 	} else {
 		m.Pauses = comesToPause(strategy)
-		m.BareAnalysis = bare(strategy)
+		m.BareAnalysis, m.FullName = bare(strategy), fullName(fleet.Mapping(strategy, "trafficRouting", "istio"))
 	}
 	m.AntiAffinity = antiAffinity(strategy)
 	m.OwnPodAntiAffinity = fleet.Mapping(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
@@ -101,6 +102,13 @@ func memberOf(ro fleet.Object) Member {
 
 // routing are the series of the kinds of objects that traffic goes by.
 var routing = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
+
+func fullName(istio map[string]any) bool {
+	return slices.ContainsFunc(append(fleet.Items(istio, "virtualServices"), fleet.Mapping(istio, "virtualService")), func(vs map[string]any) bool {
+		parts := strings.Split(fleet.Text(vs, "name"), ".")
+		return len(parts) > 2 && parts[2] == "svc"
+	})
+}
 
 func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {
 	switch rule := fleet.Mapping(strategy, "antiAffinity"); {

@@ -26,7 +26,7 @@ type seen struct {
 	// changes of what its traffic goes by.
 	changes map[string][]series.Point
 	routes  []series.Point
-	// disturbed is when first a pod of it went away or its traffic moved, 0 if never.
+	// disturbed is when first a pod of it went away, its traffic moved or it became Degraded, 0 if never.
 	disturbed time.Duration
 	refs      []string
 }
@@ -122,6 +122,11 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 		if points := moves(r.of(name, key), in); len(points) > 0 {
 			out.changes[name] = points
 			out.note(points...)
+		}
+	}
+	for _, p := range out.changes[seriesPhase] {
+		if p.Value.Text == rollouts.PhaseDegraded {
+			out.disturb(p.T)
 		}
 	}
 	out.writes = len(r.of(seriesWrites, key).Changes(in))
@@ -229,6 +234,9 @@ func (s seen) is(e rollouts.Effect) bool {
 		return s.newSets == 1 && again
 	case rollouts.Reverted:
 		return s.newSets == 0 && again
+	case rollouts.Degraded, rollouts.Recovered:
+		phases := s.changes[seriesPhase]
+		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) && s.newSets+s.podsMade+s.podsGone == 0
 	}
 	return false
 }

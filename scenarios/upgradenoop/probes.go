@@ -2,8 +2,10 @@ package upgradenoop
 
 import (
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/series"
 )
 
@@ -32,6 +34,14 @@ func (k *key) probe(set *series.Set, step string, holds func(c course, r *reader
 	return t.finding(len(k.fates))
 }
 
+// butDegraded excepts the Rollouts that the last version does nothing for.
+func (k *key) butDegraded() string {
+	if slices.ContainsFunc(k.fates, func(c course) bool { return c.end.Invalid() }) {
+		return ", but the degraded"
+	}
+	return ""
+}
+
 // reapplied: a manifest that is applied again has the predicted effect.
 type reapplied struct{ *key }
 
@@ -57,13 +67,16 @@ func (c reapplied) Eval(set *series.Set) (judge.Finding, error) {
 // scaled: with one replica more there is one pod more, and no revision.
 type scaled struct{ *key }
 
-func (scaled) Predicted() string { return "1 pod more each" }
-func (scaled) Series() []string  { return members{}.Series() }
+func (c scaled) Predicted() string { return "1 pod more each" + c.butDegraded() }
+func (scaled) Series() []string    { return members{}.Series() }
 
 func (c scaled) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepScale, func(m course, r *reader, in series.Interval) (string, bool) {
 		got := r.observe(m.Member, in)
 		calm := got.newSets == 0 && len(got.changes[seriesHash])+len(got.changes[seriesRevision]) == 0
+		if m.end.Invalid() {
+			return got.String(), got.podsMade == 0
+		}
 		if m.Scaled || m.frozen() || r.updating(m.Member, in) {
 			return got.String(), calm
 		}
@@ -84,14 +97,17 @@ func (m Member) follow(l leaving) bool {
 // promoted: in the end every Rollout is Healthy.
 type promoted struct{ *key }
 
-func (promoted) Predicted() string { return "all Healthy" }
-func (promoted) Series() []string  { return []string{seriesPhase, seriesHash, seriesStable} }
+func (c promoted) Predicted() string { return "all Healthy" + c.butDegraded() }
+func (promoted) Series() []string    { return []string{seriesPhase, seriesHash, seriesStable} }
 
 func (c promoted) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepPromote, func(m course, r *reader, in series.Interval) (string, bool) {
 		at := func(name string) string {
 			p, _ := r.of(name, m.Key()).At(in.To)
 			return p.Value.Text
+		}
+		if m.end.Invalid() {
+			return "ended " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
 		}
 		if m.frozen() {
 			return "", true

@@ -216,7 +216,10 @@ func (s *script) scale(ctx context.Context) error {
 
 // promote promotes fully whatever is not.
 func (s *script) promote(ctx context.Context) error {
-	awake := func(m Member) bool { return !m.frozen() }
+	awake := func(m Member) bool {
+		v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
+		return !m.frozen() && !v.Is("InvalidSpec", "True")
+	}
 	err := s.await(ctx, "every Rollout promoted", s.chosen(awake), func(_ Member, v *series.View) bool { return healthy(v) }, s.promotion(ctx))
 	if err != nil {
 		return err

@@ -85,6 +85,7 @@ const (
 	RuleAffinityUpdate Rule = "antiAffinityNeedsUpdate"
 	RuleAffinityWrite  Rule = "antiAffinityWritten"
 	RuleStepHash       Rule = "stepHash"
+	RuleRouteName      Rule = "routeName"
 	RuleAnalysisType   Rule = "analysisStepType"
 
 	RuleLease   Rule = "lease"
@@ -205,6 +206,7 @@ var places = map[Rule]place{
 	RuleAffinityUpdate: {sets, [5]int{209, 210, 210, 210, 210}, "IfInjectedAntiAffinityRuleNeedsUpdate compares with a hash computed anew"},
 	RuleAffinityWrite:  {syncGo, [5]int{83, 78, 78, 78, 78}, "syncReplicaSetRevision writes the affinity"},
 	RuleStepHash:       {"utils/conditions/conditions.go", [5]int{311, 322, 322, 322, 322}, "ComputeStepHash hashes the steps as JSON"},
+	RuleRouteName:      {"utils/istio/istio.go", [5]int{40, 40, 40, 40, 40}, "GetVirtualServiceNamespaceName"},
 	RuleLease:          {controller, [5]int{91, 92, 92, 92, 91}, "the lease lasts for 15 s, is renewed each 2 s and tried for each 2 to 4.4 s"},
 	RuleRelease:        {controller, [5]int{503, 504, 504, 508, 548}, "a controller that ends does not give its lease back"},
 	RuleLead:           {controller, [5]int{510, 511, 511, 515, 555}, "who has the lease starts its informers and workers, not before"},

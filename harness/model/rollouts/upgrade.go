@@ -24,6 +24,8 @@ type Member struct {
 	Edited bool `json:"edited,omitempty"`
 	// Twin: an older ReplicaSet of it has the same template.
 	Twin bool `json:"twin,omitempty"`
+	// FullName: it names a VirtualService as DNS does a Service, name.namespace.svc.cluster.local.
+	FullName bool `json:"fullName,omitempty"`
 }
 
 // AntiAffinity is the rule that a strategy has the controller put into templates.
@@ -50,6 +52,9 @@ const (
 	Redeployed Effect = "redeployed"
 	// Reverted: there is a new revision with an older ReplicaSet.
 	Reverted Effect = "reverted"
+	// Degraded: its spec is invalid from now on, so it is neither updated nor scaled. Recovered: it is no more.
+	Degraded  Effect = "degraded"
+	Recovered Effect = "recovered"
 )
 
 // Cause is an effect with its reason.
@@ -103,8 +108,15 @@ func NewLife(m Member, at Group) Life {
 // Change puts another release in the controller's place, and says what it does.
 func (l Life) Change(to Group) (Life, Cause) {
 	from, next := l.at.serialization(), to.serialization()
-	l.at = to
-	c := Cause{Effect: Untouched}
+	was, c := l.Invalid(), Cause{Effect: Untouched}
+	switch l.at = to; {
+	case l.Invalid() && was:
+		return l, c
+	case l.Invalid():
+		return l, Cause{Degraded, "the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc", to.basisOf(RuleRouteName)}
+	case was:
+		c = Cause{Recovered, "the second part of a VirtualService's name is its namespace, so it is found", to.basisOf(RuleRouteName)}
+	}
 	switch {
 	case l.label != nil && *l.label == next:
 	case l.older != nil && *l.older == next:
@@ -134,6 +146,11 @@ func (l Life) Change(to Group) (Life, Cause) {
 	return l, c
 }
 
+// Invalid says whether the release that runs refuses the Rollout's spec.
+func (l Life) Invalid() bool {
+	return l.FullName && slices.Index(Groups(), l.at) >= slices.Index(Groups(), Group110)
+}
+
 // lost says whether the ReplicaSet's template, without the injected rule, differs
 // from the Rollout's.
 func (l Life) lost() bool {
@@ -144,7 +161,7 @@ func (l Life) lost() bool {
 func (l Life) Reapply() (Life, Cause) {
 	was := l.bare
 	l.bare = l.BareAnalysis
-	if l.Paused && l.bare && !was && !l.at.serialization().filled {
+	if l.Paused && l.bare && !was && !l.Invalid() && !l.at.serialization().filled {
 		return l, Cause{Restarted, "the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away", l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
 	}
 	return l, Cause{Effect: Untouched}
