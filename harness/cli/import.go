@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -120,6 +121,9 @@ func readEvidence(paths []string) ([]evidence.File, error) {
 		}
 		if len(text) > largestEvidence {
 			return nil, fmt.Errorf("%s has more than %d MiB: cut it to the time, or to the Rollout's lines", name, largestEvidence>>20)
+		}
+		if bytes.HasPrefix(text, []byte("\x1f\x8b")) {
+			return nil, fmt.Errorf("%s is compressed: zcat FILE | reckon import -", name)
 		}
 		if text, err = strict.UTF8(text); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

@@ -52,7 +52,8 @@ var signs = []struct {
 	Kind
 	*regexp.Regexp
 }{
-	{Gauges, regexp.MustCompile(`(?i)^\s*(sep=.\s+)?"?time"?[,;\t]|^\s*\{\s*"(status|data|resultType)"|^\s*\[\s*\{\s*"metric"`)},
+	{Log, regexp.MustCompile(`"resultType"\s*:\s*"streams"`)},
+	{Gauges, regexp.MustCompile(`(?i)^\s*(sep=.\s+)?"?time"? *[,;\t]|^\s*\{\s*"(status|data|resultType)"|^\s*\[\s*\{\s*"metric"`)},
 	{Watch, regexp.MustCompile(`^\s*\{\s*"(apiVersion|kind|object"\s*:\s*\{|type"\s*:\s*"[A-Z]+")`)},
 	{Log, regexp.MustCompile(`\bmsg(=|\\?"\s*:)`)},
 }
@@ -68,12 +69,17 @@ func KindOf(files []File) (Kind, error) {
 			}
 		}
 		switch {
+		case len(bytes.TrimSpace(f.Text)) == 0: // a watch of a kind that the namespace has none of
+			continue
 		case kind == "":
 			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or Grafana's CSV with Time first", f.Name)
 		case out != "" && kind != out:
 			return "", fmt.Errorf("%s is %s, and %s %s: import them one after the other", files[0].Name, out, f.Name, kind)
 		}
 		out = kind
+	}
+	if out == "" {
+		return "", fmt.Errorf("%s: there is nothing in it", names(files))
 	}
 	return out, nil
 }
@@ -101,6 +107,7 @@ func Record(files []File, known Known, reckon string) (recording.Header, []byte,
 	if err != nil {
 		return recording.Header{}, nil, err
 	}
+	files = slices.DeleteFunc(slices.Clone(files), func(f File) bool { return len(bytes.TrimSpace(f.Text)) == 0 })
 	a, err := map[Kind]func([]File, Known) (account, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, known)
 	if err != nil {
 		return recording.Header{}, nil, err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -47,11 +48,11 @@ func files(texts ...string) []evidence.File {
 
 func imported(t *testing.T, known evidence.Known, texts ...string) judge.Verdict {
 	t.Helper()
-	_, recorded, err := evidence.Record(files(texts...), known, "test")
+	h, recorded, err := evidence.Record(files(texts...), known, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).Adopt(plan.Cell{Name: "import"}, 1, recorded)
+	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).Adopt(plan.Cell{Name: h.Cell}, 1, recorded)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,6 +168,8 @@ func TestWhatGaugesAnswer(t *testing.T) {
 		"even":                 {still("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
 		"for Excel":            {"sep=;\r\n" + strings.ReplaceAll(still("100,104,95"), ",", ";"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
 		"a scrape that failed": {strings.Replace(still("100,104,95"), "30:00,100", "30:00,", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"with a total":         {strings.Replace(still("100,104,204"), ",c", ",Total", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"an hour that lacks":   {strings.ReplaceAll(still("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
 		"proxies that stick":   {still("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
 	} {
 		if v := imported(t, evidence.Known{ConnectionAge: c.age}, c.text); !maps.Equal(answers(v), c.want) {
@@ -241,6 +244,13 @@ func TestLogsAsPeopleHaveThem(t *testing.T) {
 	if v := imported(t, known, strings.ReplaceAll(whole, "{Weight:100,", "{Weight:70,")); v.Outcome != judge.Fail {
 		t.Errorf("another weight is %s", v.Outcome)
 	}
+	if v := imported(t, known, string(must(json.MarshalIndent(lines, "", " ")))); weights(v) != "0 → 100 → 0" {
+		t.Errorf("an array has %q", weights(v))
+	}
+	holed := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`New weights: \S+Canary:\w+\{Weight:100`).MatchString)
+	if v := imported(t, known, strings.Join(holed, "\n")); len(answers(v)) > 0 {
+		t.Errorf("a log that lacks a weight answers %v", answers(v))
+	}
 	if v := imported(t, evidence.Known{}, whole); v.Outcome != judge.Undecided || !strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
 		t.Errorf("without a manifest: %s, %v", v.Outcome, v.Notes)
 	}
@@ -274,6 +284,11 @@ func TestAWatchByKubectlIsJudgedAsOneOfOurs(t *testing.T) {
 		v := imported(t, known, watched(tape, true, "Rollout", "ReplicaSet", "Service", "VirtualService", "DestinationRule")...)
 		if v.Outcome != judge.Pass || answers(v)["guard overload"] != answers(own.Verdict)["guard overload"] {
 			t.Errorf("%s, %v: %v", v.Outcome, answers(v), v.Reasons)
+		}
+		cut := watched(tape, true, "Rollout", "ReplicaSet", "VirtualService")
+		cut[2] = cut[2][:strings.Index(cut[2], "\n}")+2]
+		if _, _, err := evidence.Record(files(append(cut, "")...), known, ""); strings.Contains(weights(v), "100") && !strings.Contains(fmt.Sprint(err), "was cut") {
+			t.Errorf("routes that end early: %v", err)
 		}
 		v = imported(t, known, watched(tape, false, "Rollout", "ReplicaSet")...)
 		if _, asked := answers(v)["guard overload"]; v.Outcome != judge.Pass || asked {

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"regexp"
@@ -31,6 +32,9 @@ func linesOf(files []File) []line {
 				part = append(part, l)
 			}
 		}
+		if len(part) == 0 {
+			part = linesInJSON(f.Text)
+		}
 		if len(part) > 0 && part[0].Time.After(part[len(part)-1].Time) { // as stores of logs export them
 			slices.Reverse(part)
 		}
@@ -42,6 +46,36 @@ func linesOf(files []File) []line {
 	out := slices.Concat(parts...)
 	slices.SortStableFunc(out, func(a, b line) int { return a.Time.Compare(b.Time) })
 	return out
+}
+
+// linesInJSON are those of documents that have none a line: arrays, Loki's streams, jq's output.
+func linesInJSON(text []byte) (out []line) {
+	var walk func(any)
+	walk = func(v any) {
+		one, _ := v.(string)
+		items, _ := v.([]any)
+		if object, is := v.(map[string]any); is && object["msg"] != nil {
+			raw, _ := json.Marshal(object) // was read from JSON
+			one = string(raw)
+		} else if is {
+			for _, name := range []string{"data", "result", "values", "events", "line", "log", "message"} {
+				items = append(items, object[name])
+			}
+		}
+		if l := parseLine(strings.TrimSpace(one)); !l.Time.IsZero() {
+			out = append(out, l)
+		}
+		for _, item := range items {
+			walk(item)
+		}
+	}
+	for d := json.NewDecoder(bytes.NewReader(text)); ; {
+		var v any
+		if d.Decode(&v) != nil {
+			return out
+		}
+		walk(v)
+	}
 }
 
 // field is one of logrus' text format.

@@ -58,6 +58,9 @@ func readLog(files []File, known Known) (account, error) {
 			t.Disturbed = "another controller took over on the way"
 		}
 	}
+	if version != "" && known.Version != "" && version != known.Version {
+		return account{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", known.Version, names(files), version)
+	}
 	return account{
 		scenario: imported.Log{}, params: t.Update, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
 		limits: "the order is exact, times are the log's", version: cmp.Or(known.Version, version), base: lines[0].Time, write: t.facts.write,
@@ -162,6 +165,9 @@ func (t *teller) tell(at time.Duration, l line) {
 	t.facts.add(at, recording.Fact{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] { // pods that are not available may be its own
 		t.over = true
+	}
+	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") && !slices.Contains(t.Weights, n[0]) {
+		t.Disturbed, t.over, t.Loads = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s", n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {
 		t.over, t.Loads = true, t.Replicas > 0 && len(t.Weights) > 0

@@ -55,8 +55,9 @@ var podLabels = []string{"pod", "pod_name", "kubernetes_pod_name", "instance"}
 // readMatrix reads the answer to a range query, or its result alone as promtool prints it.
 func readMatrix(text []byte) (table, error) {
 	var answer struct {
-		Error string
-		Data  struct {
+		Error    string
+		Warnings []string
+		Data     struct {
 			Result []struct {
 				Metric map[string]string
 				Values [][2]any
@@ -72,6 +73,9 @@ func readMatrix(text []byte) (table, error) {
 	}
 	if answer.Error != "" {
 		return nil, fmt.Errorf("the query failed: %s", answer.Error)
+	}
+	if len(answer.Warnings) > 0 {
+		return nil, fmt.Errorf("the answer may lack pods (%s): ask again", answer.Warnings[0])
 	}
 	t := table{}
 	for i, s := range answer.Data.Result {
@@ -97,18 +101,22 @@ func readMatrix(text []byte) (table, error) {
 
 var (
 	// head finds the separator, behind the line for Excel if there is one.
-	head = regexp.MustCompile(`(?i)^(\s*(?:sep=.\s+)?)"?time"?([,;\t])`)
+	head = regexp.MustCompile(`(?i)^(\s*(?:sep=.\s+)?)"?time"? *([,;\t])`)
 	// podLabel is in the name of a series that has no legend.
 	podLabel = regexp.MustCompile(`\b(?:pod|pod_name|kubernetes_pod_name)="([^"]+)"`)
 )
 
 // readCSV reads Grafana's export of series joined by time.
 func readCSV(f File) (table, error) {
+	if !bytes.Contains(f.Text, []byte("\n")) {
+		f.Text = bytes.ReplaceAll(f.Text, []byte("\r"), []byte("\n"))
+	}
 	m := head.FindSubmatch(f.Text)
 	r := csv.NewReader(bytes.NewReader(f.Text[len(m[1]):]))
 	r.Comma, r.FieldsPerRecord, r.LazyQuotes = rune(m[2][0]), -1, true
 	pods, err := r.Read()
 	for i, name := range pods {
+		pods[i] = strings.Trim(name, ` "`)
 		if label := podLabel.FindStringSubmatch(name); label != nil {
 			pods[i] = label[1]
 		}
@@ -139,7 +147,9 @@ func (t table) putRow(pods, row []string) error {
 		return fmt.Errorf("%s is there twice, expected a row a time and a column a pod", row[0])
 	}
 	for i := 1; err == nil && i < len(row); i++ {
-		err = t.put(at, pods[i], row[i])
+		if !strings.EqualFold(pods[i], "total") {
+			err = t.put(at, pods[i], row[i])
+		}
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	recorder "reckon.dev/reckon/harness/record"
@@ -55,6 +56,9 @@ func readWatch(files []File, known Known) (account, error) {
 	if err != nil {
 		return account{}, err
 	}
+	if routesEndEarly(states, about) {
+		return account{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out", names(files), about)
+	}
 	namespace, name, _ := strings.Cut(about, "/")
 	all, base := timed(states, about)
 	raw, err := record(recording.Header{Base: base}, all.write)
@@ -72,6 +76,24 @@ func readWatch(files []File, known Known) (account, error) {
 		limits: "the order is the store's; times are the seconds that objects carry, and a watch that was cut does not show",
 		write:  func(w *recording.Writer) error { return story.Write(tape, namespace, name, w) },
 	}, nil
+}
+
+// routesEndEarly: the controller writes a weight to the route, and then to the status.
+func routesEndEarly(states []recording.Object, rollout string) bool {
+	var weights []int32
+	for _, o := range slices.Backward(states) {
+		if o.Resource == rollback.VirtualServices {
+			return len(slices.Compact(weights)) > 2
+		}
+		var ro v1alpha1.Rollout
+		if o.Resource != rollback.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
+			continue
+		}
+		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil && c.TrafficRouting.Istio != nil {
+			weights = append(weights, w.Canary.Weight)
+		}
+	}
+	return false
 }
 
 // statesOf are those of all files, in the order of the store. One that Ctrl-C cut is left out.

@@ -52,7 +52,7 @@ func (b banded) Eval(set *series.Set) (judge.Finding, error) {
 		most = max(most, p.Value.Num)
 		if ratio := p.Value.Num / 100; f.Status == judge.Held && (ratio < in.low || ratio > in.high) {
 			f.Status, f.At = judge.Broken, &in.at
-			f.Why = fmt.Sprintf("a CoV of %.0f %% where the model has %.0f to %.0f %%: are connection age and request limit those of the time?", p.Value.Num, 100*max(0, in.low), 100*in.high)
+			f.Why = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?", p.Value.Num, 100*max(0, in.low), 100*in.high)
 		}
 	}
 	f.Observed = fmt.Sprintf("CoV up to %.0f %% in %d readings", most, len(bounds))

@@ -112,7 +112,12 @@ func (f *Fleet) there(reading int) int {
 
 // changed says whether a replica came or went before a reading. Of the first nobody knows.
 func (f *Fleet) changed(reading int) bool {
-	return slices.ContainsFunc(f.Replicas, func(r Replica) bool { return r.From == reading || r.To == reading-1 })
+	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r Replica) bool { return r.From == reading || r.To == reading-1 })
+}
+
+// gapBefore says whether more lacks than scrapes that failed, which Prometheus bridges for five minutes.
+func (f *Fleet) gapBefore(reading int) bool {
+	return reading > 0 && f.Readings[reading]-f.Readings[reading-1] > max(5*time.Minute, 3*f.Step)
 }
 
 // settles is how long after a change no connection from before is left. A replica is read a
@@ -143,6 +148,11 @@ func (f *Fleet) unsettled() string {
 
 // courseless says why the model cannot be played beside the readings, "" if it can.
 func (f *Fleet) courseless() string {
+	for i, at := range f.Readings {
+		if f.gapBefore(i) {
+			return fmt.Sprintf("nothing was read from %s to %s, or clocks were changed", f.Readings[i-1], at)
+		}
+	}
 	switch {
 	case 10*f.Most > 11*f.First || 10*f.Last < 9*f.First:
 		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Most, f.Last)

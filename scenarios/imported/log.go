@@ -103,6 +103,8 @@ func (u *Update) unpredictable(version string) string {
 		return u.Disturbed
 	case u.Rollout == nil:
 		return "the steps are not in the log: --rollout FILE gives them"
+	case u.InWindow && u.Rollout.Model().WindowRevisions == 0:
+		return "the log tells of a rollbackWindow, and the manifest has none: expected that of the time"
 	case version == "":
 		return "the log does not begin with the controller's release: --version " + scenario.ArgoRollouts + "=VERSION names it"
 	}
