@@ -51,7 +51,7 @@ func (p *Page) Table(heads []string, rows ...[]string) {
 	}
 	// Sentences are broken first, then long words, and names only where nothing else helps.
 	for _, longest := range []int{math.MaxInt, 24, 0} {
-		if tab.total(p.t.o.Width) <= p.t.o.Width {
+		if _, fits := tab.widths(tab.columns, p.t.o.Width); fits {
 			break
 		}
 		for i := range tab.columns {
@@ -67,12 +67,3 @@ func (p *Page) Table(heads []string, rows ...[]string) {
 
 // Err is the first error of writing.
 func (p *Page) Err() error { return p.t.err }
-
-// total is how wide the table becomes.
-func (t *table) total(budget int) int {
-	out := len(columnGap) * (len(t.columns) - 1)
-	for _, width := range t.widths(budget) {
-		out += width
-	}
-	return out
-}

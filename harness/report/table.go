@@ -35,28 +35,43 @@ func (t *table) add(cells ...string) {
 }
 
 func (t *table) write(w io.Writer, indent string, width int) error {
-	widths := t.widths(width - len(indent))
+	widths := t.fitting(width - len(indent))
 	heads := make([]string, len(t.columns))
 	for i, c := range t.columns {
 		heads[i] = c.head
 	}
 	var b strings.Builder
 	if strings.Join(heads, "") != "" {
-		t.line(&b, indent, widths, heads, nil)
+		t.line(&b, indent, widths, heads[:len(widths)], nil)
 	}
 	for _, row := range t.rows {
-		t.line(&b, indent, widths, row, t.paint)
+		t.line(&b, indent, widths, row[:len(widths)], t.paint)
+		for i := len(widths); i < len(row); i++ {
+			if below := indent + columnGap; row[i] != "" {
+				t.line(&b, below, []int{width - len(below)}, []string{strings.ToLower(heads[i]) + ": " + row[i]}, nil)
+			}
+		}
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
+// fitting are the widths of as many columns as fit. Wrapping ones at the end that do not, stand
+// below their rows.
+func (t *table) fitting(budget int) []int {
+	for n := len(t.columns); ; n-- {
+		if out, fits := t.widths(t.columns[:n], budget); fits || n <= 2 || !t.columns[n-1].wrap {
+			return out
+		}
+	}
+}
+
 // widths gives each column its natural width, then takes from the widest
 // wrapping column until the table fits.
-func (t *table) widths(budget int) []int {
-	out := make([]int, len(t.columns))
+func (t *table) widths(columns []column, budget int) (out []int, fits bool) {
+	out = make([]int, len(columns))
 	total := len(columnGap) * (len(out) - 1)
-	for i, c := range t.columns {
+	for i, c := range columns {
 		out[i] = utf8.RuneCountInString(c.head)
 		for _, row := range t.rows {
 			out[i] = max(out[i], utf8.RuneCountInString(row[i]))
@@ -65,7 +80,7 @@ func (t *table) widths(budget int) []int {
 	}
 	for ; total > budget; total-- {
 		widest := -1
-		for i, c := range t.columns {
+		for i, c := range columns {
 			if c.wrap && out[i] > narrowest && (widest < 0 || out[i] > out[widest]) {
 				widest = i
 			}
@@ -75,7 +90,7 @@ func (t *table) widths(budget int) []int {
 		}
 		out[widest]--
 	}
-	return out
+	return out, total <= budget
 }
 
 func (t *table) line(b *strings.Builder, indent string, widths []int, cells []string, paint func(int, string, string) string) {
