@@ -208,7 +208,7 @@ func (c *Campaign) adopt(results string, pieces []Piece) (done []Run, lost []str
 					return err
 				}
 				r, err := engine.Judge(dir, engine.Prediction)
-				if err != nil {
+				if err = cmp.Or(err, engine.IsOf(r, l.Cell, l.Repetition)); err != nil {
 					broken[i] = fmt.Sprintf("%s cannot be judged: %v", source, err)
 					return os.RemoveAll(string(dir))
 				}

@@ -67,6 +67,11 @@ func (a *app) merge(paths []string, f *runFlags) error {
 		complaint(a.Err, what)
 	}
 	lacking := w.lacking()
+	if len(lacks) == 0 { // else they are those of whole shards
+		for _, r := range lacking[:min(len(lacking), 10)] {
+			complaint(a.Err, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
+		}
+	}
 	err = w.report(w.whole(lacking))
 	w.hint(lacking)
 	return err

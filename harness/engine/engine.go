@@ -122,6 +122,9 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetitio
 // Adopt files a recording that was made elsewhere as a run of the cell, and judges it.
 func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcome, error) {
 	run, err := judgeStream(bytes.NewReader(recorded), Prediction)
+	if err == nil {
+		err = IsOf(run, cell, repetition)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("its recording cannot be judged: %w", err)
 	}
@@ -133,6 +136,14 @@ func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcom
 		return nil, err
 	}
 	return &Outcome{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
+}
+
+// IsOf says that a run which came from elsewhere is another one than it is filed as.
+func IsOf(run report.Run, cell plan.Cell, repetition int) error {
+	if h := run.Header; h.Cell != cell.Name || h.Repetition != repetition {
+		return fmt.Errorf("it is run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
+	}
+	return nil
 }
 
 // unjudged gives a run whose recording cannot be read (a full disk cut it) the
