@@ -52,7 +52,7 @@ test: components
 test-wide: components
 	$(SHARED) $(WITH_COMPONENTS) RECKON_TEST_WIDE=1 $(TEST) ./...
 
-# 200 random scripts on a real controller, which takes half an hour on two cores.
+# 200 random scripts on a real controller, which takes 45 minutes on two cores.
 RANDOM_ON ?= v1.10.1
 RANDOM_SEED ?= 1
 test-random: build

@@ -61,7 +61,7 @@ func memberOf(f *fleet.Fleet, ro fleet.Object) member {
 		return out
 	}
 	out.specimen, out.least, out.most = of, replicas, replicas
-	if by := f.Scaler(ro); by != nil {
+	if by := f.Scaler(ro); by != nil && by.Most > 0 {
 		out.least, out.most = max(by.Least, 1), by.Most
 	}
 	return out

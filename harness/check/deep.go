@@ -119,7 +119,7 @@ func (w *writer) surface(d *dive, f faults.Fault, to *findings.Report) {
 		}
 		// Other steps may only have moved the moment.
 		then.Limits = map[string]float64{f.Wrong[0].What: then.Limits[f.Wrong[0].What]}
-		return len(then.Search(context.Background(), f.Moves()).Faults) == 0
+		return len(then.Search(context.Background(), min(f.Moves()+1, d.answer.Moves)).Faults) == 0
 	})
 	for _, m := range d.members {
 		one := m.finding(s)

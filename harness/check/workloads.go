@@ -3,13 +3,9 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/findings"
@@ -19,92 +15,109 @@ import (
 	"reckon.dev/reckon/scenarios/workload"
 )
 
-// A hazard is a situation of Kubernetes' own workloads. A scenario answers here too, and says
-// whether a remedy heals.
-type hazard struct {
-	Situation
-	// needs is a parameter that the manifests must say, or there is nothing to ask about.
-	needs    string
-	remedies []remedy
+// owned is an object that has pods, as Kubernetes' own controllers see it.
+type owned struct {
+	fleet.Object
+	*workload.Manifest
+	// budgeted are the pods that its budget selects, those of others too.
+	budgeted int
+	err      error
 }
 
-// A remedy is an edit of the field that a parameter comes from.
-type remedy struct {
-	param, do string
-	set       []string
+// number is a parameter's value, 0 if it is none.
+func (o owned) number(param string) int {
+	n, _ := strconv.Atoi(o.Text(param))
+	return n
 }
 
-var hazards = []hazard{
-	{
-		Situation{ID: "restart", When: "its only pod is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.Gap}}, "strategy",
-		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
-	},
-	{
-		Situation{
-			ID: "drain", When: "a node with its pods is drained", Scenario: "eviction", Set: []string{"evictions=1"},
-			Ends: []End{{Claim: "answers", Value: "201", Else: "no pod is ever evicted"}},
-		}, "limit",
-		[]remedy{
-			{"replicas", "make it 2", []string{"replicas=2"}},
-			{"limit", "put maxUnavailable: 1 in its place", []string{"budget=maxUnavailable", "limit=1"}},
-			{"budgets", "let one budget select them", []string{"budgets=1"}},
-		},
-	},
-	{
-		Situation{ID: "apply", When: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, "maxReplicas",
-		[]remedy{{"replicas", "delete it, at a quiet hour: the apply that does sets it to 1, once", []string{"field=absent"}}},
-	},
+// owners reads the Deployments, the StatefulSets and the Rollouts that are valid.
+func owners(f *fleet.Fleet) []owned {
+	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.Twins), func(o fleet.Object) bool { return o.Flaw != "" })
+	all := make([]owned, len(objects))
+	each(len(all), func(i int) {
+		all[i].Object = objects[i]
+		all[i].Manifest, all[i].err = workload.Read(objects[i], f.Template(objects[i]), f.Beside(objects[i]))
+	})
+	selected := map[fleet.Object][]*owned{}
+	for i, o := range all {
+		if o.err == nil && o.Values["limit"] != nil {
+			selected[o.From("limit")] = append(selected[o.From("limit")], &all[i])
+		}
+	}
+	for _, of := range selected {
+		pods, sum := map[string]int{}, 0 // namesakes are of other environments
+		for _, o := range of {
+			sum += o.number("replicas") - pods[o.String()]
+			pods[o.String()] = o.number("replicas")
+		}
+		for _, o := range of {
+			o.budgeted = sum - pods[o.String()] + o.number("replicas")
+		}
+	}
+	return all
 }
 
-// workloads adds the findings about Deployments and StatefulSets.
+// workloads adds the findings of hazards.
 func (w *writer) workloads(f *fleet.Fleet, to *findings.Report) {
-	found := make([][]findings.Finding, len(f.Workloads))
-	each(len(found), func(i int) { found[i] = w.workload(f.Workloads[i], f.Beside(f.Workloads[i])) })
-	for i, o := range f.Workloads {
-		to.Workloads = append(to.Workloads, rolloutOf(o))
+	all := owners(f)
+	found := make([][]findings.Finding, len(all))
+	each(len(all), func(i int) { found[i] = w.workload(all[i]) })
+	for i, o := range all {
+		at, kind := rolloutOf(o.Object), ""
+		if o.GetKind() != "Rollout" {
+			to.Workloads, kind = append(to.Workloads, at), o.GetKind()
+		}
 		for _, one := range found[i] {
-			one.Kind, one.Rollout, one.Manifest, one.Accepts = o.GetKind(), nameOf(o), rolloutOf(o).Manifest, o.GetAnnotations()[findings.Annotation]
-			one.Decided = cmp.Or(one.Decided, one.Manifest)
+			one.Kind, one.Rollout, one.Manifest = kind, at.Name, at.Manifest
+			one.Decided, one.Accepts = cmp.Or(one.Decided, at.Manifest), cmp.Or(one.Accepts, o.GetAnnotations()[findings.Annotation])
 			w.file(to, one)
 		}
 	}
 }
 
-func (w *writer) workload(o fleet.Object, beside []fleet.Object) []findings.Finding {
-	m, err := workload.Read(o, beside)
-	if err != nil {
-		return []findings.Finding{unchecked("", findings.Place{}, err.Error())}
+func (w *writer) workload(o owned) []findings.Finding {
+	if o.err != nil {
+		return []findings.Finding{unchecked("", findings.Place{}, o.err.Error())}
+	}
+	if o.number("replicas") == 0 {
+		return nil
 	}
 	var out []findings.Finding
 	for _, h := range hazards {
-		if f, harmed := w.hazard(h, m); harmed {
+		if f, harmed := w.hazard(h, o); harmed {
 			out = append(out, f)
 		}
 	}
-	if f, harmed := cutShort(m.Pod); harmed {
-		w.decide(&f, o)
+	if f, harmed := cutShort(o.Pod); harmed {
+		w.decide(&f, o.Object)
 		out = append(out, f)
 	}
 	return out
 }
 
-func (w *writer) hazard(h hazard, m *workload.Manifest) (out findings.Finding, harmed bool) {
+func (w *writer) hazard(h hazard, m owned) (out findings.Finding, harmed bool) {
 	s, err := scenarios.Get(h.Scenario)
-	if _, said := m.Values[h.needs]; err != nil || !said {
+	sets, is := h.asks(m)
+	if err != nil || !is {
 		return out, false
 	}
-	params, now := w.ofWorkload(h, s, m, h.Set)
+	h.Set = slices.Concat(h.Set, sets)
+	now := w.ofWorkload(h, s, m, h.Set)
+	if now.refused != nil {
+		return unchecked("", findings.Place{}, fmt.Sprintf("%s: %v", h.Scenario, now.refused)), true
+	}
 	if len(now.harms) == 0 {
 		return out, false
 	}
 	out = findings.Finding{Situation: h.ID, When: h.When, Harms: now.harms, Run: []string{"run", drills.ScenarioPrefix + h.Scenario}}
-	for _, set := range scenario.Settings(s.Defaults(), params) {
+	for _, set := range now.sets {
 		out.Run = append(out.Run, "--set", set)
 	}
 	for _, r := range h.remedies {
-		if _, then := w.ofWorkload(h, s, m, slices.Concat(h.Set, r.set)); then.refused == nil && len(then.harms) == 0 {
+		if then := w.ofWorkload(h, s, m, slices.Concat(h.Set, r.set)); then.refused == nil && len(then.harms) == 0 {
 			at, _, _ := strings.Cut(m.Fields[r.param], " of ")
 			out.Edit = &findings.Edit{Field: m.Fields[r.param], At: at, Now: m.Text(r.param), Do: r.do}
+			out.Accepts = m.From(r.param).GetAnnotations()[findings.Annotation]
 			w.decide(&out, m.From(r.param))
 			break
 		}
@@ -112,54 +125,26 @@ func (w *writer) hazard(h hazard, m *workload.Manifest) (out findings.Finding, h
 	return out, true
 }
 
+// settled is an answer with the parameters of its question that are not the defaults.
+type settled struct {
+	answer
+	sets []string
+}
+
 // ofWorkload asks a scenario about a manifest, with some parameters set otherwise.
-func (a *asker) ofWorkload(h hazard, s scenario.Scenario, m *workload.Manifest, sets []string) (any, answer) {
-	params := s.Defaults()
-	_, err := m.Fill(params, func(string) bool { return false })
-	for _, set := range sets {
-		if err == nil {
-			params, err = with(params, set)
+func (a *asker) ofWorkload(h hazard, s scenario.Scenario, m owned, sets []string) settled {
+	return once(&a.answers, fmt.Sprint(h.ID, m.Values, sets), func() settled {
+		params := s.Defaults()
+		_, err := m.Fill(params, func(string) bool { return false })
+		for _, set := range sets {
+			if err == nil {
+				params, err = with(params, set)
+			}
 		}
-	}
-	if err != nil {
-		return nil, answer{refused: err}
-	}
-	return params, once(&a.answers, fmt.Sprint(h.ID, scenario.Settings(s.Defaults(), params)), func() answer {
+		if err != nil {
+			return settled{answer: answer{refused: err}}
+		}
 		p, err := scenario.Ask(s, input(params, a.version))
-		return answer{harms: h.harms(p, 0), refused: err}
+		return settled{answer{harms: h.harms(p, 0), refused: err}, scenario.Settings(s.Defaults(), params)}
 	})
-}
-
-const stopping = "stop"
-
-// sleeps finds seconds in a command.
-var sleeps = regexp.MustCompile(`\bsleep +(\d+)s?\b`)
-
-// cutShort is the one finding that no scenario plays: the grace period begins before the preStop
-// hook, and once it is over the kubelet leaves a program 2 s (minimumGracePeriodInSeconds).
-func cutShort(pod corev1.PodSpec) (findings.Finding, bool) {
-	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
-	for i, c := range pod.Containers {
-		seconds := sleepOf(ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{}))
-		if seconds == 0 || seconds < grace {
-			continue
-		}
-		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
-		return findings.Finding{
-			Situation: stopping, When: "a pod is stopped",
-			Harms: []findings.Harm{{End: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM", grace)}},
-			Edit:  &findings.Edit{Field: field, At: field, Now: fmt.Sprintf("a sleep of %d s", seconds), Do: "make terminationGracePeriodSeconds that, and what the program takes to end"},
-		}, true
-	}
-	return findings.Finding{}, false
-}
-
-func sleepOf(hook corev1.LifecycleHandler) (seconds int64) {
-	if hook.Sleep != nil {
-		return hook.Sleep.Seconds
-	}
-	if m := sleeps.FindStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " ")); m != nil {
-		seconds, _ = strconv.ParseInt(m[1], 10, 64)
-	}
-	return seconds
 }

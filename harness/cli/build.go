@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,6 +106,9 @@ func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request
 }
 
 func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
+	if err := cmp.Or(writable(f.export), writable(f.image)); err != nil {
+		return usage(err)
+	}
 	requests, err := requestsOf(ctx, args, f.drills)
 	if err != nil {
 		return err
@@ -155,6 +159,17 @@ func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 		return err
 	}
 	fmt.Fprintf(a.Out, "image  %s  %s\n", f.image, ref)
+	return nil
+}
+
+// writable says before the work that its file, if it has one, has no place.
+func writable(file string) error {
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a directory, expected the name of a file", file)
+	}
+	if info, err := os.Stat(filepath.Dir(file)); err != nil || !info.IsDir() {
+		return fmt.Errorf("%s: there is no directory %s", file, filepath.Dir(file))
+	}
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/check"
 	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
@@ -50,7 +52,7 @@ Applications of Argo CD.
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.Values, "values", nil, "values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
 	flags.StringVar(&f.Release, "release", "", "name of a chart's release (default: the chart's)")
-	flags.StringVarP(&f.Namespace, "namespace", "n", "default", "namespace of objects that name none")
+	flags.StringVarP(&f.Namespace, "namespace", "n", "", "namespace of objects that name none (default: the one that their file names, else default)")
 	flags.StringVar(&f.version, "version", toolchain.ByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
 	flags.StringVar(&f.from, "from", "", "tell what comes and goes with another version of Argo Rollouts: the old one")
 	flags.StringVar(&f.to, "to", "", "the new one")
@@ -71,9 +73,9 @@ const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := a.checkOutputs(f.outputs)
+	outputs, err := a.checkOutputs(f.outputs, slices.Concat(paths, f.Values))
 	if err == nil {
-		err = f.versions()
+		err = cmp.Or(f.versions(), f.places(paths))
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
@@ -120,6 +122,21 @@ func (f *checkFlags) versions() error {
 	return nil
 }
 
+// places refuses paths that mean something else, or the same in both states.
+func (f *checkFlags) places(paths []string) error {
+	for _, path := range slices.Concat(paths, f.Values) {
+		_, missing := os.Stat(path)
+		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
+			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
+		}
+		_, noDirectory := os.Stat(f.against) // a commit has what is above, too
+		if f.against != "" && (filepath.IsAbs(path) || path == fleet.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
+			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory", path)
+		}
+	}
+	return nil
+}
+
 // report reads the fleet, asks, and sets apart what is accepted.
 func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
 	known, err := readBaseline(f.baseline)
@@ -156,7 +173,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			o.Dir = dir
 			old, err := render.Read(ctx, paths, o)
 			if err != nil {
-				return nil, usage(fmt.Errorf("--against %s: %w", f.against, err))
+				return nil, usage(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
 			}
 			was := check.Run(old.Fleet, check.Options{Version: f.version, Origin: old.Origin})
 			r.Compare(was, f.against, "here")

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/durable"
@@ -23,8 +25,8 @@ func checkFormats() []string {
 }
 
 // checkOutputs reads FORMAT and FORMAT=FILE. What is read by people goes to standard output
-// unless something else does.
-func (a *app) checkOutputs(given []string) ([]checkOutput, error) {
+// unless something else does. Taken are files that are read.
+func (a *app) checkOutputs(given, taken []string) ([]checkOutput, error) {
 	var out []checkOutput
 	said := ""
 	for _, one := range given {
@@ -37,7 +39,12 @@ func (a *app) checkOutputs(given []string) ([]checkOutput, error) {
 		}
 		if file == "" {
 			said = format
+		} else if err := writable(file); err != nil {
+			return nil, fmt.Errorf("--output %s: %w", one, err)
+		} else if slices.ContainsFunc(taken, func(other string) bool { return filepath.Clean(other) == filepath.Clean(file) }) {
+			return nil, fmt.Errorf("--output %s: %s is read or written already, expected another file", one, file)
 		}
+		taken = append(taken, file)
 		out = append(out, checkOutput{format, file, a})
 	}
 	if said == "" {

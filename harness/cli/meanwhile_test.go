@@ -26,7 +26,7 @@ func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {
 			t.Parallel()
 			var out, said strings.Builder
 			a := &app{IO: IO{Out: &out, Err: &said, Clock: clock.RealClock{}}, quiet: c.quiet}
-			p, err := a.plan(t.Context(), c.drill, plan.Overrides{})
+			p, err := planOf(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -2,56 +2,105 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 )
 
 // gather finds the Deployments and StatefulSets that stand for themselves, and what may be about
-// them. A patch of Kustomize has no selector, and a Rollout decides over what it refers to.
+// them or about Rollouts. A patch of Kustomize has no selector, and a Rollout decides over what it
+// refers to.
 func (f *Fleet) gather(all []Object, namespace string) {
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
 		referred[ro.GetNamespace()+"/"+Text(ro.Object, "spec", "workloadRef", "name")] = true
 	}
-	f.beside = map[string][]Object{}
+	f.scalers, f.budgets, f.namesakes = map[string][]Scaler{}, map[[3]string][]Object{}, map[string][]string{}
 	for _, o := range all {
-		key := ""
 		switch o.GroupVersionKind().GroupKind().String() {
 		case "Deployment.apps", "StatefulSet.apps":
-			o.SetNamespace(cmp.Or(o.GetNamespace(), namespace))
+			settle(&o, namespace)
 			if Mapping(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
 				f.Workloads = append(f.Workloads, o)
 			}
-			continue
-		case "HorizontalPodAutoscaler.autoscaling":
-			key = Text(o.Object, "spec", "scaleTargetRef", "name")
+		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
+			settle(&o, namespace)
+			s, _ := ScalerOf(o)
+			f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
 		case "PodDisruptionBudget.policy":
-		default:
-			continue
+			f.index(o)
 		}
-		f.beside[o.GetNamespace()+"/"+key] = append(f.beside[o.GetNamespace()+"/"+key], o)
+	}
+	for _, w := range slices.Concat(f.Rollouts, f.Twins, f.Workloads) {
+		if w.Flaw == "" {
+			f.namesakes[w.String()] = append(f.namesakes[w.String()], w.File)
+		}
 	}
 }
 
-// Beside are the budgets and autoscalers that may be about one of the Workloads. Of several
-// with one name it is chosen as a Scaler is.
+// index files a budget under its rarest label, so that no workload meets thousands.
+func (f *Fleet) index(budget Object) {
+	keys := labelled(budget, Mapping(budget.Object, "spec", "selector", "matchLabels"))
+	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.budgets[a]) - len(f.budgets[b]) })
+	f.budgets[key] = append(f.budgets[key], budget)
+}
+
+// labelled are keys of budgets: that of no label, and one of each.
+func labelled(o Object, labels map[string]any) [][3]string {
+	out := [][3]string{{o.GetNamespace()}}
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		out = append(out, [3]string{o.GetNamespace(), name, fmt.Sprint(labels[name])})
+	}
+	return out
+}
+
+// Template is that of a workload's pods, which a Rollout may have from a Deployment.
+func (f *Fleet) Template(w Object) map[string]any {
+	if name := Text(w.Object, "spec", "workloadRef", "name"); name != "" {
+		w = *cmp.Or(f.Referred(w, "Deployment", name), &w)
+	}
+	return Mapping(w.Object, "spec", "template")
+}
+
+// Beside are the autoscaler of a Rollout or one of the Workloads, and the budgets that may select
+// its pods. Of several with one name it is chosen as a Scaler is.
 func (f *Fleet) Beside(w Object) []Object {
-	labels := Mapping(w.Object, "spec", "template", "metadata", "labels")
 	named := map[string][]Object{}
-	for _, o := range slices.Concat(f.beside[w.GetNamespace()+"/"], f.beside[w.GetNamespace()+"/"+w.GetName()]) {
-		fits := o.Rendering == "" || o.Rendering == w.Rendering
-		for label, value := range Mapping(o.Object, "spec", "selector", "matchLabels") {
-			fits = fits && reflect.DeepEqual(labels[label], value)
-		}
-		if fits {
-			named[o.String()] = append(named[o.String()], o)
+	for _, key := range labelled(w, Mapping(f.Template(w), "metadata", "labels")) {
+		for _, o := range f.budgets[key] {
+			named[o.GetName()] = append(named[o.GetName()], o)
 		}
 	}
 	var out []Object
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		of := named[name]
-		out = append(out, of[nearest(len(of), func(i int) Object { return of[i] }, w)])
+		if o := of[nearest(len(of), func(i int) Object { return of[i] }, w)]; f.together(o, w) {
+			out = append(out, o)
+		}
+	}
+	if s := f.Scaler(w); s != nil {
+		out = append(out, s.Object)
 	}
 	return out
+}
+
+// placed are the kinds that find each other by their namespace.
+var placed = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
+
+// ShareNamespaces gives objects without one the only one that their file names: of what
+// `helm template -n` prints, some say it and some do not.
+func (found *Found) ShareNamespaces() {
+	named := map[string][]string{}
+	for _, o := range found.Objects {
+		if ns := o.GetNamespace(); ns != "" && slices.Contains(placed, o.GetKind()) {
+			if of := named[o.File]; len(of) == 0 || len(of) == 1 && of[0] != ns {
+				named[o.File] = append(of, ns)
+			}
+		}
+	}
+	for _, o := range found.Objects {
+		if len(named[o.File]) == 1 && o.GetNamespace() == "" {
+			o.SetNamespace(named[o.File][0])
+		}
+	}
 }

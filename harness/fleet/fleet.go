@@ -28,6 +28,8 @@ type Object struct {
 	Flaw string
 	// Doubt is why a Rollout cannot come to rest with what the fleet has, "" if it can.
 	Doubt string
+	// Exported: a server has written it, with what controllers have set.
+	Exported bool
 	// written is where it stands, nil if it was made.
 	written *written
 }
@@ -74,10 +76,12 @@ type Fleet struct {
 
 	// named are the others by what they are called: several renderings may each have one.
 	named map[string][]Object
-	// scalers are by the "namespace/name" of what they scale.
+	// scalers are by what they scale.
 	scalers map[string][]Scaler
-	// beside are autoscalers likewise, and budgets by "namespace/".
-	beside map[string][]Object
+	// budgets are by their namespace and one label that they want, if they want any.
+	budgets map[[3]string][]Object
+	// namesakes are the files of workloads and Rollouts, by what those are called.
+	namesakes map[string][]string
 }
 
 // Read reads all manifests below a directory, those of a file, or standard input: files

@@ -2,23 +2,26 @@ package fleet
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
-// A Scaler is an autoscaler of a Rollout: a HorizontalPodAutoscaler, or the ScaledObject of
+// A Scaler is an autoscaler: a HorizontalPodAutoscaler, or the ScaledObject of
 // KEDA that makes one.
 type Scaler struct {
 	Object
 	// Least and Most are the replicas that it allows.
 	Least, Most int
-	// MostAt is the field that says the latter.
-	MostAt string
+	// LeastAt and MostAt are the fields that say so.
+	LeastAt, MostAt string
+	// Target is what it scales.
+	Target Reference
 }
 
-// scaler reads an autoscaler; false: the object scales no Rollout. What is left out is as
+// ScalerOf reads an autoscaler; false: the object is none. What is left out is as
 // the API says (autoscaling/v2, HorizontalPodAutoscalerSpec) and KEDA
 // (https://keda.sh/docs/latest/reference/scaledobject-spec/).
-func scaler(o Object) (Scaler, bool) {
+func ScalerOf(o Object) (Scaler, bool) {
 	least, most, from := "minReplicas", "maxReplicas", Scaler{Object: o, Least: 1}
 	switch group := o.GroupVersionKind().Group; {
 	case o.GetKind() == "HorizontalPodAutoscaler" && group == groups[o.GetKind()]:
@@ -28,37 +31,35 @@ func scaler(o Object) (Scaler, bool) {
 		return Scaler{}, false
 	}
 	spec := Mapping(o.Object, "spec")
-	from.MostAt = "spec." + most
+	from.LeastAt, from.MostAt = "spec."+least, "spec."+most
+	from.Target = Reference{Kind: cmp.Or(scales(o), "Deployment"), Namespace: o.GetNamespace(), Name: Text(spec, "scaleTargetRef", "name")}
 	if n, ok := spec[least].(int64); ok {
 		from.Least = int(n)
 	}
 	if n, ok := spec[most].(int64); ok {
 		from.Most = int(n)
 	}
-	return from, scales(o) == "Rollout" && from.Most > 0
+	return from, true
 }
 
-// scale finds the autoscalers among all objects.
-func (f *Fleet) scale(all []Object, namespace string) {
-	f.scalers = map[string][]Scaler{}
-	for _, o := range all {
-		if s, ok := scaler(o); ok {
-			key := cmp.Or(o.GetNamespace(), namespace) + "/" + Text(o.Object, "spec", "scaleTargetRef", "name")
-			f.scalers[key] = append(f.scalers[key], s)
-		}
+// Scaler is the autoscaler of a Rollout or one of the Workloads, nil if the fleet has none. Of
+// several, as where each environment has a directory of its own, it is the one that was rendered
+// with it, or whose file is nearest.
+func (f *Fleet) Scaler(w Object) *Scaler {
+	of := f.scalers[w.String()]
+	if i := nearest(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.together(of[i].Object, w) {
+		return &of[i]
 	}
+	return nil
 }
 
-// Scaler is the autoscaler of a Rollout, nil if the fleet has none. Of several, as where
-// each environment has a directory of its own, it is the one that was rendered with the
-// Rollout, or whose file is nearest.
-func (f *Fleet) Scaler(ro Object) *Scaler {
-	of := f.scalers[ro.GetNamespace()+"/"+ro.GetName()]
-	i := nearest(len(of), func(i int) Object { return of[i].Object }, ro)
-	if i < 0 || of[i].Rendering != "" && of[i].Rendering != ro.Rendering {
-		return nil
+// together says whether an object is in a workload's environment: none of that name is nearer.
+func (f *Fleet) together(o, w Object) bool {
+	if o.Rendering != "" {
+		return o.Rendering == w.Rendering
 	}
-	return &of[i]
+	near := shared(o.File, w.File)
+	return o.File == w.File || !slices.ContainsFunc(f.namesakes[w.String()], func(file string) bool { return shared(o.File, file) > near })
 }
 
 // Referred is the object of a kind and name that a Rollout means, nil if the fleet has none. Of

@@ -56,7 +56,6 @@ func (f *Fleet) sort(all []Object, namespace string) {
 			o.Doubt = o.Flaw
 		}
 	})
-	f.scale(all, namespace)
 	seen := map[string]*Object{}
 	var sorted []*Object
 	for _, o := range all {
@@ -117,6 +116,7 @@ func settle(o *Object, namespace string) {
 	if o.GroupVersionKind().Group == istio {
 		o.SetAPIVersion(istio + "/v1alpha3") // that which the controller reads
 	}
+	o.Exported = o.Exported || o.GetUID() != ""
 	delete(o.Object, "status")
 	metadata, _ := o.Object["metadata"].(map[string]any)
 	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields", "selfLink", "ownerReferences", "finalizers"} {

@@ -25,8 +25,8 @@ func Flaw(ro Object) string {
 		return fmt.Sprintf("it is not valid: its name is %q: %s", ro.GetName(), wrong[0])
 	}
 	var typed v1alpha1.Rollout
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed) != nil {
-		return "it is not valid: " + mistyped(ro)
+	if err := Typed(ro.Object, &typed); err != nil {
+		return "it is not valid: " + err.Error()
 	}
 	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil {
 		return "it has neither spec.selector nor spec.workloadRef, as a patch of Kustomize: render it first"
@@ -37,17 +37,18 @@ func Flaw(ro Object) string {
 	return ""
 }
 
-// mistyped names the field that has another type than the API's: the error of a
-// conversion does not.
-func mistyped(ro Object) string {
-	raw, err := json.Marshal(ro.Object)
+// Typed converts an object. The error names the field that has another type than the API's,
+// which that of a conversion does not.
+func Typed(object map[string]any, into any) error {
+	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
 	if err == nil {
-		err = json.Unmarshal(raw, &v1alpha1.Rollout{})
+		return nil
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Sprintf("%s is a %s, expected %s", wrong.Field, wrong.Value, wrong.Type)
+	raw, _ := json.Marshal(object) // was read from YAML
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(raw, into)); ok {
+		return fmt.Errorf("%s is a %s, expected %s", wrong.Field, wrong.Value, wrong.Type)
 	}
-	return fmt.Sprint(err)
+	return err
 }
 
 // unrendered says whether a text in a value is one that Helm should have replaced.

@@ -11,6 +11,8 @@ import (
 type Workloads struct {
 	// Objects are in the order in which they are made.
 	Objects []Object
+	// Keda are its autoscalers, which are left out.
+	Keda []Object
 	// LeftOut are objects that somebody else makes or that simulated pods do without,
 	// Problems what could not be read.
 	LeftOut, Problems []Remark
@@ -57,6 +59,9 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		})
 	}
 	for _, o := range all {
+		if o.GetKind() == "ScaledObject" {
+			out.Keda = append(out.Keda, o)
+		}
 		made := len(o.GetOwnerReferences()) > 0
 		why := ""
 		switch {

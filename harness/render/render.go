@@ -7,7 +7,6 @@
 package render
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +35,7 @@ type Options struct {
 	Values []string
 	// Release names the releases to which no wildcard gives a name, "" for the chart's name.
 	Release string
-	// Namespace is that of objects that name none, "" for default.
+	// Namespace is that of objects that name none, "" for the one that their file names, or default.
 	Namespace string
 }
 
@@ -61,10 +60,13 @@ type origin struct {
 // Read reads files and directories, or standard input for "-", and renders the charts in them.
 // The error is for what was asked for wrongly, and for a fleet without a Rollout.
 func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
-	o.Namespace = cmp.Or(o.Namespace, "default")
 	found, err := fleet.Collect(o.Dir, paths...)
 	if err != nil {
 		return nil, err
+	}
+	if o.Namespace == "" {
+		o.Namespace = "default"
+		found.ShareNamespaces()
 	}
 	s := &Source{charts: newCharts(o.Dir), origins: map[*unstructured.Unstructured]origin{}}
 	p := newPlanner(o, s.charts, found)

@@ -1,20 +1,20 @@
 package workload
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/fleet"
@@ -76,6 +76,10 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err == nil && fleet.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
 		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Of)
 	}
+	if _, said := given("maxReplicas"); err == nil && !said && r.Values["maxReplicas"] == nil &&
+		slices.ContainsFunc(scenario.Describe(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
+		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Of)
+	}
 	if err == nil {
 		r.Fields, err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
 	}
@@ -101,7 +105,7 @@ func Blame(params any, err error) error {
 	return scenario.Refuse(strings.ToLower(kind), "%s: %s: %s", (*origin).Of, (*origin).Fields[bad.Field], bad.Msg)
 }
 
-// A Manifest is a Deployment or a StatefulSet, with what stands beside it.
+// A Manifest is a StatefulSet, a Deployment or what a Rollout has of one, with what stands beside it.
 type Manifest struct {
 	Origin
 	// Values are those of the parameters that it says.
@@ -114,15 +118,15 @@ type Manifest struct {
 	from map[string]fleet.Object
 }
 
-// Read reads an object, and of others the budgets and the autoscaler that are about it.
-func Read(o fleet.Object, others []fleet.Object) (*Manifest, error) {
+// Read reads an object with the template of its pods, and of others the budgets and the autoscaler that are about it.
+func Read(o fleet.Object, template map[string]any, others []fleet.Object) (*Manifest, error) {
 	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Place())
 	m := &Manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]fleet.Object{}}
 	read := m.deployment
 	if o.GetKind() == "StatefulSet" {
 		read = m.statefulSet
 	}
-	if err := read(); err != nil {
+	if err := cmp.Or(read(), m.pods(template), m.autoscaler()); err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Of, err)
 	}
 	return m, nil
@@ -171,7 +175,7 @@ func find(kind, named, dir string) (*Manifest, error) {
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
 	}
-	return Read(found[0], all.Objects)
+	return Read(found[0], fleet.Mapping(found[0].Object, "spec", "template"), append(all.Objects, all.Keda...))
 }
 
 // Fill sets the parameters that nobody gave, and returns their places in the manifest.
@@ -201,11 +205,6 @@ func (m *Manifest) set(param, field string, value any) {
 	m.Values[param], m.Fields[param] = value, field
 }
 
-// typed converts an object, which must have no field of another type.
-func typed(o fleet.Object, into any) error {
-	return runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, into)
-}
-
 func or[T any](value *T, fallback T) T {
 	if value == nil {
 		return fallback
@@ -217,7 +216,7 @@ func or[T any](value *T, fallback T) T {
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
 func (m *Manifest) deployment() error {
 	d := appsv1.Deployment{}
-	if err := typed(m.object, &d); err != nil {
+	if err := fleet.Typed(m.object.Object, &d); err != nil {
 		return err
 	}
 	usual := DefaultDeployment(int(or(d.Spec.Replicas, 1)))
@@ -237,18 +236,15 @@ func (m *Manifest) deployment() error {
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
 	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", or(d.Spec.ProgressDeadlineSeconds, int32(usual.ProgressDeadlineSeconds)))
 	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", or(d.Spec.RevisionHistoryLimit, int32(usual.RevisionHistoryLimit)))
-	m.Pod = d.Spec.Template.Spec
-	m.preStop(m.Pod)
-	return errors.Join(m.budgets(d.Spec.Template.Labels), m.autoscaler())
+	return nil
 }
 
 func (m *Manifest) statefulSet() error {
 	s := appsv1.StatefulSet{}
-	if err := typed(m.object, &s); err != nil {
+	if err := fleet.Typed(m.object.Object, &s); err != nil {
 		return err
 	}
-	m.Pod = s.Spec.Template.Spec
-	m.set("replicas", "spec.replicas", or(s.Spec.Replicas, 1))
+	m.set("replicas", "spec.replicas", int(or(s.Spec.Replicas, 1)))
 	policy := s.Spec.PodManagementPolicy
 	if policy == "" {
 		policy = appsv1.OrderedReadyPodManagement
@@ -260,7 +256,20 @@ func (m *Manifest) statefulSet() error {
 			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
 		}
 	}
-	return m.budgets(s.Spec.Template.Labels)
+	return nil
+}
+
+func (m *Manifest) pods(template map[string]any) error {
+	if n, _ := m.Values["replicas"].(int); n < 0 {
+		return fmt.Errorf("spec.replicas is %d, expected 0 or more", n)
+	}
+	var t corev1.PodTemplateSpec
+	if err := fleet.Typed(template, &t); err != nil {
+		return err
+	}
+	m.Pod = t.Spec
+	m.preStop(m.Pod)
+	return m.budgets(t.Labels)
 }
 
 // preStop is the longest sleep before SIGTERM, of which real pods make something.
@@ -281,11 +290,14 @@ func (m *Manifest) budgets(of map[string]string) error {
 			continue
 		}
 		b := policyv1.PodDisruptionBudget{}
-		if err := typed(o, &b); err != nil {
-			return err
+		if err := fleet.Typed(o.Object, &b); err != nil {
+			return fmt.Errorf("%s: %w", o, err)
 		}
 		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
-		if err != nil || !selector.Matches(labels.Set(of)) {
+		if err != nil {
+			return fmt.Errorf("%s: spec.selector: %w", o, err)
+		}
+		if !selector.Matches(labels.Set(of)) {
 			continue
 		}
 		found++
@@ -305,30 +317,28 @@ func (m *Manifest) budgets(of map[string]string) error {
 	return nil
 }
 
-// autoscaler looks for one that scales the Deployment.
+// autoscaler looks for one that scales the object.
 func (m *Manifest) autoscaler() error {
 	for _, o := range m.objects {
-		if o.GetKind() != "HorizontalPodAutoscaler" || o.GetNamespace() != m.object.GetNamespace() {
+		s, is := fleet.ScalerOf(o)
+		if !is || s.Target.Kind != m.object.GetKind() || s.Target.Name != m.object.GetName() || s.Target.Namespace != m.object.GetNamespace() {
 			continue
 		}
-		h := autoscalingv2.HorizontalPodAutoscaler{}
-		if err := typed(o, &h); err != nil {
-			return err
+		least, by := max(1, s.Least), o.GetKind()+" "+o.GetName()
+		if s.Most < least {
+			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MostAt, by, least)
 		}
-		if h.Spec.ScaleTargetRef.Kind != m.object.GetKind() || h.Spec.ScaleTargetRef.Name != m.object.GetName() {
-			continue
-		}
-		least := or(h.Spec.MinReplicas, 1)
-		m.set("minReplicas", "spec.minReplicas of HorizontalPodAutoscaler "+o.GetName(), least)
-		m.set("maxReplicas", "spec.maxReplicas of HorizontalPodAutoscaler "+o.GetName(), h.Spec.MaxReplicas)
-		if fleet.Mapping(m.object.Object, "spec")["replicas"] != nil {
-			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever HorizontalPodAutoscaler %s has made of them", m.Values["replicas"], o.GetName()))
-			continue
+		m.set("minReplicas", s.LeastAt+" of "+by, least)
+		m.set("maxReplicas", s.MostAt+" of "+by, s.Most)
+		if fleet.Mapping(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
+			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
+			return nil
 		}
 		m.set("field", "spec.replicas", "absent")
 		m.set("replicas", m.Fields["minReplicas"], least)
 		m.from["replicas"] = o
-		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that HorizontalPodAutoscaler %s allows", least, o.GetName()))
+		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", least, by))
+		return nil
 	}
 	return nil
 }
