@@ -79,7 +79,7 @@ const (
 	archiveAt = "/v1.0.0/widget-v1.0.0-linux-" + runtime.GOARCH + ".tar.gz"
 )
 
-func tarball(t *testing.T, name, content string) string {
+func tarOf(t *testing.T, name, content string) string {
 	t.Helper()
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
@@ -125,7 +125,7 @@ func (p *publisher) push(t *testing.T, ref string) {
 
 func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 	t.Parallel()
-	packed := tarball(t, "widget-v1.0.0-linux-amd64/widgetd", program)
+	packed := tarOf(t, "widget-v1.0.0-linux-amd64/widgetd", program)
 	for name, c := range map[string]struct {
 		release Release
 		files   map[string]string
