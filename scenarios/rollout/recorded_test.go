@@ -15,6 +15,8 @@ const real = "testdata/real-v1.9.2-node-dies-at-25"
 func TestARealRecordingPasses(t *testing.T) {
 	t.Parallel()
 	doctored.Pass(t, real)
+	// A pass that only scales leaves controllerPause: the promote before it still counts.
+	doctored.Pass(t, "testdata/real-v1.9.2-scaled-as-promoted")
 }
 
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {

@@ -139,7 +139,8 @@ func (p *pass) patch() {
 	s, was := &p.newStatus, p.start.Status
 	p.conditions(s, was)
 	s.Abort = p.aborted() || p.addAbort
-	s.Paused, s.ControllerPause, s.PausedAt = false, false, 0
+	// A pass that only scales begins with a copy of the status: it does not forget a promote.
+	s.Paused, s.ControllerPause, s.PausedAt = false, s.ControllerPause && !was.Paused, 0
 	switch {
 	case s.Abort || p.clearPause || p.endPause && was.Paused:
 	case was.Paused:
