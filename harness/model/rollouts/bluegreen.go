@@ -14,7 +14,7 @@ func (p *pass) blueGreen() {
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
 	if p.scaled() {
 		p.scaleBlueGreen()
-		p.patch()
+		p.patchScaled()
 		return
 	}
 	p.selects(&p.m.world.PreviewService, "preview", p.start.Template) // whatever pods it has: service.go:86

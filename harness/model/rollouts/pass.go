@@ -66,7 +66,7 @@ func (p *pass) reconcile() {
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
 	if p.scaled() {
 		p.scale()
-		p.patch()
+		p.patchScaled()
 		return
 	}
 	if changed {

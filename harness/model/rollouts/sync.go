@@ -139,8 +139,7 @@ func (p *pass) patch() {
 	s, was := &p.newStatus, p.start.Status
 	p.conditions(s, was)
 	s.Abort = p.aborted() || p.addAbort
-	// A pass that only scales begins with a copy of the status: it does not forget a promote.
-	s.Paused, s.ControllerPause, s.PausedAt = false, s.ControllerPause && !was.Paused, 0
+	s.Paused, s.ControllerPause, s.PausedAt = false, false, 0
 	switch {
 	case s.Abort || p.clearPause || p.endPause && was.Paused:
 	case was.Paused:
@@ -154,6 +153,15 @@ func (p *pass) patch() {
 		p.event(EventResumed, "Rollout is resumed")
 	}
 	p.m.world.Status = *s
+}
+
+// patchScaled ends syncReplicasOnly, which begins with a copy of the status where other
+// passes begin with none: it does not forget a promote that has yet to be answered.
+func (p *pass) patchScaled() {
+	p.patch()
+	if was := p.start.Status; was.ControllerPause && !was.Paused {
+		p.m.world.Status.ControllerPause = true
+	}
 }
 
 func (p *pass) pauseReason() string {
