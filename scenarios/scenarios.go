@@ -33,6 +33,7 @@ import (
 	"reckon.dev/reckon/scenarios/rollingupdate"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/scaling"
+	"reckon.dev/reckon/scenarios/scripted"
 	"reckon.dev/reckon/scenarios/sharedbudget"
 	"reckon.dev/reckon/scenarios/singlereplica"
 	"reckon.dev/reckon/scenarios/stalledupdate"
@@ -59,11 +60,13 @@ func All() []scenario.Scenario {
 		upgradenoop.Scenario{},
 		upgrademidflight.Scenario{},
 		kubernetesupgrade.Scenario{},
+		scripted.Deployment{},
 		rollingupdate.Scenario{},
 		scaling.Scenario{},
 		singlereplica.Scenario{},
 		stalledupdate.Scenario{},
 		revisions.Scenario{},
+		scripted.StatefulSet{},
 		statefulsetpartition.Scenario{},
 		eviction.Scenario{},
 		sharedbudget.Scenario{},

@@ -12,7 +12,6 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/suite"
-	"reckon.dev/reckon/scenarios/rollout"
 )
 
 // played is what a real controller made of a script.
@@ -55,7 +54,7 @@ func (a *app) confirm(ctx context.Context, s *sought, out *found) ([]int, error)
 	}
 	for _, r := range results {
 		i := slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name }) / len(s.versions)
-		run := playedBy(r)
+		run := s.playedBy(r)
 		if run.Outcome != judge.Pass && run.Outcome != judge.Fail {
 			codes = append(codes, codeOf(run.Outcome))
 		}
@@ -66,29 +65,32 @@ func (a *app) confirm(ctx context.Context, s *sought, out *found) ([]int, error)
 
 // runs is a plan with a cell for each script and version.
 func (s *sought) runs(all []wrong) (*plan.Plan, error) {
-	out, ro := &plan.Plan{Drill: "found", Parallel: 1}, rollout.Scenario{}
-	around := s.cell.ExpectedSec - ro.Expected(s.params).Seconds()
+	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
+	around := s.cell.ExpectedSec - of.Expected(s.params).Seconds()
 	for i, w := range all {
-		params := *s.params
-		params.Script = w.Script
-		raw, err := json.Marshal(&params)
+		script, _ := json.Marshal(w.Script) // strings
+		params, err := scenario.With(s.params, "script", script)
+		if err != nil {
+			return nil, err
+		}
+		raw, err := json.Marshal(params)
 		if err != nil {
 			return nil, err
 		}
 		for _, version := range s.versions {
 			cell := s.cell
-			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", ro.Name(), labelOf(i, w), scenario.ArgoRollouts, version)
+			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name(), labelOf(i, w), s.component, version)
 			cell.Params, cell.Versions = raw, maps.Clone(cell.Versions)
-			cell.Versions[scenario.ArgoRollouts] = version
-			cell.ExpectedSec = around + ro.Expected(&params).Seconds()
+			cell.Versions[s.component] = version
+			cell.ExpectedSec = around + of.Expected(params).Seconds()
 			out.Cells = append(out.Cells, cell)
 		}
 	}
 	return out, nil
 }
 
-func playedBy(r suite.Result) played {
-	out := played{Version: r.Cell.Versions[scenario.ArgoRollouts], Outcome: judge.Invalid}
+func (s *sought) playedBy(r suite.Result) played {
+	out := played{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
 	if r.Err != nil {
 		out.Why = []string{r.Err.Error()}
 	}
@@ -118,7 +120,7 @@ func (f *gateFlags) addFound(ctx context.Context, p gatePlan) error {
 	if err != nil {
 		return err
 	}
-	found, err := s.runs(s.told(s.answer(ctx)).Faults)
+	found, err := s.runs(s.find(ctx).Faults)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,13 +18,14 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/rollout/faults"
 )
 
 // found is what a search tells, as JSON.
 type found struct {
 	Versions []string `json:"versions"`
+	// Unread are those of them that the model has not read: it answers for the nearest.
+	Unread []string `json:"unread,omitempty"`
 	// Moves is how many moves the scripts had that were all looked at, States where they led.
 	// Complete: longer scripts lead nowhere else.
 	Moves       int     `json:"moves"`
@@ -39,10 +42,10 @@ type found struct {
 
 // wrong is one script after which something goes wrong.
 type wrong struct {
-	What   []string       `json:"what"`
-	Says   []string       `json:"says"`
-	Basis  []string       `json:"basis"`
-	Script rollout.Script `json:"script"`
+	What   []string `json:"what"`
+	Says   []string `json:"says"`
+	Basis  []string `json:"basis"`
+	Script []string `json:"script"`
 	// On are the lines of releases that have it. Not is the nearest without it, Because the
 	// places that make the difference.
 	On      []string `json:"on"`
@@ -52,52 +55,40 @@ type wrong struct {
 	Safe []string `json:"safe,omitempty"`
 	// Played is what the real controller did, a run for each version.
 	Played []played `json:"played,omitempty"`
+
+	// moves leaves out what only waits; with says whether the same goes wrong with other parameters.
+	moves int
+	with  func(params any) bool
 }
 
-func (s *sought) told(answer faults.Answer) found {
-	out := found{Versions: s.versions, Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []wrong{}, None: []string{}}
-	there := map[string]bool{}
-	for i := range answer.Faults {
-		f := &answer.Faults[i]
-		w := wrong{Script: f.Script, Not: string(f.Not), Because: texts(f.Because)}
-		for _, one := range f.Wrong {
-			there[one.What] = true
-			w.What, w.Says, w.Basis = add(w.What, one.What), add(w.Says, one.Says), add(w.Basis, texts(one.Basis)...)
-		}
-		for _, group := range f.On {
-			w.On = append(w.On, string(group))
-		}
-		if s.most > 0 && i >= s.most {
-			out.More++
-			continue
-		}
-		w.Safe = s.safe(f)
-		out.Faults = append(out.Faults, w)
-	}
-	sought := slices.Sorted(maps.Keys(s.limits))
+// find searches, and tells the first of what it finds.
+func (s *sought) find(ctx context.Context) found {
+	out := s.quarry.find(ctx, s)
+	out.Versions, out.None = s.versions, slices.Sorted(maps.Keys(s.limits))
+	out.Unread = slices.DeleteFunc(slices.Clone(s.versions), s.read)
 	if len(s.versions) > 1 {
-		sought = append(sought, faults.Otherwise)
+		out.None = append(out.None, faults.Otherwise)
 	}
-	for _, what := range sought {
-		if !there[what] {
-			out.None = append(out.None, what)
-		}
+	out.None = slices.DeleteFunc(out.None, func(what string) bool {
+		return slices.ContainsFunc(out.Faults, func(w wrong) bool { return slices.Contains(w.What, what) })
+	})
+	if s.most > 0 && len(out.Faults) > s.most {
+		out.Faults, out.More = out.Faults[:s.most], len(out.Faults)-s.most
+	}
+	for i, w := range out.Faults {
+		out.Faults[i].Safe = s.safe(w)
 	}
 	return out
 }
 
 // safe finds parameters on which a fault hangs: one value of each, as somebody might set it.
-// With other replicas or steps it is another Rollout, and the script may not fit it.
-func (s *sought) safe(f *faults.Fault) []string {
+// With other replicas or steps it is another subject, and the script may not fit it.
+func (s *sought) safe(w wrong) []string {
 	var out []string
 	said := ""
-	versions := map[string]string{scenario.ArgoRollouts: scenario.ModelVersion(s.versions[len(s.versions)-1])}
-	for _, v := range scenario.Variants(rollout.Scenario{}.Defaults(), s.params) {
-		if v.Name == said || v.Name == "replicas" || v.Name == "steps" || !v.Accepted(rollout.Scenario{}, versions) {
-			continue
-		}
-		r := faults.Rollout{Rules: rulesOf(s.versions[len(s.versions)-1]), Spec: v.Params.(*rollout.Params).Model(), Limits: s.limits}
-		if !r.Has(f) {
+	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}
+	for _, v := range scenario.Variants(s.scenario.Defaults(), s.params) {
+		if v.Name != said && v.Name != "replicas" && v.Name != "steps" && v.Accepted(s.scenario, versions) && !w.with(v.Params) {
 			said = v.Name
 			out = append(out, v.Name+"="+v.Then)
 		}
@@ -115,7 +106,7 @@ func add(all []string, more ...string) []string {
 	return all
 }
 
-func texts(basis []rollouts.Basis) []string {
+func texts(basis ...rollouts.Basis) []string {
 	var out []string
 	for _, b := range basis {
 		out = append(out, fmt.Sprintf("%s: %s", b, b.Note))
@@ -140,23 +131,12 @@ func (a *app) printFound(s *sought, out found) error {
 
 // about says what was looked at.
 func (s *sought) about() string {
-	what := "defaults"
-	if subject := s.params.Subject; subject != nil {
-		what = fmt.Sprintf("%s of %s", subject.Name, subject.Place)
-	}
-	what = strings.Join(append([]string{what}, s.Set...), ", ")
-	return fmt.Sprintf("%s: Argo Rollouts %s", what, strings.Join(s.versions, " to "))
+	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.Set...), ", ")
+	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
 }
 
 func (s *sought) print(page *report.Page, n int, w wrong) {
-	script := make([]string, len(w.Script))
-	count := 0
-	for i, move := range w.Script {
-		if script[i] = move.String(); move.Until == nil {
-			count++
-		}
-	}
-	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.What, ", ")), counted(count, "move"), strings.Join(script, ", ")))
+	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.What, ", ")), counted(w.moves, "move"), strings.Join(w.Script, ", ")))
 	for _, text := range w.Says {
 		page.Text("   ", text)
 	}
@@ -185,24 +165,24 @@ func (w wrong) lines() string {
 	if w.Not == "" {
 		return "on every release that the model knows, v" + w.On[0] + " to v" + w.On[len(w.On)-1]
 	}
-	return fmt.Sprintf("on v%s; not on v%s, because of %s", strings.Join(w.On, ", v"), w.Not, strings.Join(w.Because, "; "))
+	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.On, ", v"), w.Not)
+	if len(w.Because) > 0 {
+		out += ", because of " + strings.Join(w.Because, "; ")
+	}
+	return out
 }
 
 // command plays a script on the real controller.
-func (s *sought) command(script rollout.Script) string {
-	words := []string{"reckon run scenario:rollout"}
-	if s.Rollout != "" {
-		words = append(words, "--rollout", quoted(s.Rollout))
+func (s *sought) command(script []string) string {
+	words := []string{"reckon run scenario:" + s.scenario.Name()}
+	if s.manifest() != "" {
+		words = append(words, "--"+s.scenario.Name(), quoted(s.manifest()))
 	}
 	for _, set := range s.Set {
 		words = append(words, "--set", quoted(set))
 	}
-	moves := make([]string, len(script))
-	for i, move := range script {
-		moves[i] = move.String()
-	}
-	words = append(words, "--set", quoted("script=["+strings.Join(moves, ", ")+"]"))
-	return strings.Join(append(words, "--version", quoted(scenario.ArgoRollouts+"="+s.versions[len(s.versions)-1])), " ")
+	words = append(words, "--set", quoted("script=["+strings.Join(script, ", ")+"]"))
+	return strings.Join(append(words, "--version", quoted(s.component+"="+s.latest())), " ")
 }
 
 // quoted is a word as a shell takes it.
@@ -222,6 +202,9 @@ func (f found) ending() string {
 	all := "all scripts of up to " + counted(f.Moves, "move")
 	if f.Complete {
 		all = "all scripts, however long"
+	}
+	if len(f.Unread) > 0 {
+		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unread, " and ")))
 	}
 	if f.Interrupted {
 		out = append(out, "Interrupted.")
@@ -265,8 +248,8 @@ func (s *sought) drill(all []wrong, dir string) ([]byte, error) {
 			versions = append(versions, version)
 		}
 		file.Spec.Scenarios = append(file.Spec.Scenarios, drills.Scenario{
-			Name: rollout.Scenario{}.Name(), Label: labelOf(i, w), Params: params,
-			Matrix: map[string][]any{scenario.ArgoRollouts: versions},
+			Name: s.scenario.Name(), Label: labelOf(i, w), Params: params,
+			Matrix: map[string][]any{s.component: versions},
 		})
 	}
 	raw, err := json.Marshal(file)
@@ -280,10 +263,8 @@ func (s *sought) drill(all []wrong, dir string) ([]byte, error) {
 func labelOf(i int, w wrong) string { return fmt.Sprintf("%d %s", i+1, strings.Join(w.What, " ")) }
 
 // parameters are those that a drill in a directory gives, with a script.
-func (s *sought) parameters(script rollout.Script, dir string) (map[string]any, error) {
-	params := *s.params
-	params.Script = script
-	raw, err := json.Marshal(&params)
+func (s *sought) parameters(script []string, dir string) (map[string]any, error) {
+	raw, err := json.Marshal(s.params)
 	if err != nil {
 		return nil, err
 	}
@@ -291,12 +272,12 @@ func (s *sought) parameters(script rollout.Script, dir string) (map[string]any, 
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return nil, err
 	}
-	out := map[string]any{"script": all["script"]}
-	if file := s.params.File; file != "" {
+	out := map[string]any{"script": script}
+	if file, _ := all[s.scenario.Name()].(string); file != "" {
 		if file, err = from(dir, file); err != nil {
 			return nil, err
 		}
-		out["rollout"] = file
+		out[s.scenario.Name()] = file
 	}
 	for _, set := range s.Set {
 		name, _, _ := strings.Cut(set, "=")

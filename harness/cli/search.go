@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,14 +15,13 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/toolchain"
-	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/rollout/faults"
+	"reckon.dev/reckon/scenarios/scripted"
 )
 
 type searchFlags struct {
@@ -43,27 +42,31 @@ func newSearch(a *app) *cobra.Command {
 	f := &searchFlags{}
 	cmd := &cobra.Command{
 		Use:   "search",
-		Short: "Find the fewest moves after which something goes wrong with a Rollout",
+		Short: "Find the fewest moves after which something goes wrong with a Rollout, a Deployment or a StatefulSet",
 		Long: `Play every script of up to --moves moves on the model of the controller, and tell
-those after which a guard is broken, the Rollout is stuck for good, or a command
+those after which a guard is broken, the workload is stuck for good, or a command
 does the opposite of its name. Nothing can be left out of them. With --from and
 --to they are those that end otherwise on the new release, or go wrong there only.
 What is not found takes more moves than that, by the model.
 
-The moves: ` + faults.Vocabulary + `.
+The moves of a Rollout: ` + faults.Vocabulary + `.
+
+Of a Deployment: ` + scripted.Vocabulary + `.
 
 With --confirm each script that is told is played on the real controller.
 
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitCleanup),
 		Example: examples("reckon search --rollout checkout.yaml", "reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
-			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml"),
+			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml", "reckon search --statefulset db.yaml --from v1.34.3 --to v1.35.0"),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.search(cmd.Context(), f) },
 	}
 	cmd.Flags().StringVar(&f.Rollout, "rollout", "", "manifest of a Rollout of your own, - for standard input, or FILE#NAMESPACE/NAME")
-	cmd.Flags().StringArrayVar(&f.Set, "set", nil, "set a parameter of scenario rollout, PARAMETER=YAML")
-	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION")
-	cmd.Flags().StringArrayVar(&f.guards, "guard", nil, "look for this only, one of "+strings.Join(faultNames(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
+	cmd.Flags().StringVar(&f.Deployment, "deployment", "", "a Deployment of your own, likewise")
+	cmd.Flags().StringVar(&f.StatefulSet, "statefulset", "", "a StatefulSet of your own, likewise")
+	cmd.Flags().StringArrayVar(&f.Set, "set", nil, "set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
+	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION or kubernetes=VERSION")
+	cmd.Flags().StringArrayVar(&f.guards, "guard", nil, "look for this only, one of "+strings.Join(rolloutQuarry().names(), ", ")+", or of the other kinds "+strings.Join(workloadQuarry(nil).names(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
 	cmd.Flags().IntVar(&f.moves, "moves", 5, "most moves of a script")
 	cmd.Flags().IntVar(&f.most, "most", 5, "tell so many of what is found, the fewest moves first; 0: all")
 	cmd.Flags().StringVar(&f.from, "from", "", "release that --to is compared with")
@@ -73,19 +76,15 @@ With --confirm each script that is told is played on the real controller.
 	cmd.Flags().StringVar(&f.file, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
 	outputs(cmd, &f.output, "text", "json")
 	completeBy(cmd, "version", completeVersion)
-	complete(cmd, "guard", faultNames())
+	complete(cmd, "guard", add(rolloutQuarry().names(), workloadQuarry(nil).names()...))
 	for _, flag := range []string{"from", "to"} {
 		complete(cmd, flag, toolchain.ByName(scenario.ArgoRollouts).Known)
 	}
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
+	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
 	before(cmd, func(*cobra.Command) error { return f.check() })
 	return cmd
-}
-
-// faultNames are the guards of a run and what else can go wrong.
-func faultNames() []string {
-	return append(slices.Sorted(maps.Keys(moves.GuardNames())), faults.Stuck, faults.Opposite)
 }
 
 func (f *searchFlags) check() error {
@@ -112,23 +111,21 @@ func (f *searchFlags) check() error {
 }
 
 // limits are those of what is looked for.
-func (f *searchFlags) limits() (map[string]float64, error) {
-	usual := faults.Usual()
+func (f *searchFlags) limits(q quarry) (map[string]float64, error) {
 	if len(f.guards) == 0 {
-		return usual, nil
+		return q.usual, nil
 	}
-	usual[moves.Missing] = moves.MissingLimit
 	out := map[string]float64{}
 	for _, guard := range f.guards {
 		name, text, given := strings.Cut(guard, "=")
-		limit, known := usual[name]
+		limit, known := q.all[name]
 		if !known {
-			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, nearest.Hint(name, faultNames()), strings.Join(faultNames(), ", "))
+			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, nearest.Hint(name, q.names()), strings.Join(q.names(), ", "))
 		}
 		if given {
 			var err error
 			if limit, err = strconv.ParseFloat(text, 64); err != nil || limit < 0 || name == faults.Stuck || name == faults.Opposite {
-				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, moves.Overload)
+				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.limited)
 			}
 		}
 		out[name] = limit
@@ -139,9 +136,10 @@ func (f *searchFlags) limits() (map[string]float64, error) {
 // sought is a search with what it is about.
 type sought struct {
 	*searchFlags
+	quarry
 	cell plan.Cell
-	// params are those of scenario rollout, whose script is what is looked for.
-	params *rollout.Params
+	// params are those of the scenario, whose script is what is looked for.
+	params any
 	limits map[string]float64
 	// versions are the one that scripts are played on, or the old and the new one.
 	versions []string
@@ -152,11 +150,12 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if err != nil {
 		return err
 	}
-	answer := s.answer(ctx)
-	out := s.told(answer)
+	out := s.find(ctx)
 	codes := []int{ExitPass}
-	if len(answer.Faults) > 0 {
+	if len(out.Faults) > 0 {
 		codes = append(codes, ExitFail)
+	} else if len(out.Unread) > 0 {
+		codes = append(codes, ExitInconclusive)
 	}
 	if ctx.Err() != nil {
 		codes, out.Interrupted = append(codes, ExitAborted), true
@@ -180,22 +179,14 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	return &exitError{code: out.ExitCode}
 }
 
-func (s *sought) answer(ctx context.Context) faults.Answer {
-	r := faults.Rollout{Rules: rulesOf(s.versions[0]), Spec: s.params.Model(), Limits: s.limits}
-	if len(s.versions) == 1 {
-		return r.Search(ctx, s.moves)
-	}
-	return r.Compare(ctx, rulesOf(s.versions[1]), s.moves)
-}
+func (s *sought) latest() string { return s.versions[len(s.versions)-1] }
 
-func rulesOf(version string) rollouts.Rules {
-	rules, _ := rollouts.RulesFor(scenario.ModelVersion(version))
-	return rules
-}
+func (f *searchFlags) manifest() string { return cmp.Or(f.Rollout, f.Deployment, f.StatefulSet) }
 
 // seek reads what the search is about, as a run of the scenario would.
 func seek(ctx context.Context, f *searchFlags) (*sought, error) {
-	limits, err := f.limits()
+	q := quarryOf(f.Overrides)
+	limits, err := f.limits(q)
 	if err != nil {
 		return nil, usage(err)
 	}
@@ -203,15 +194,15 @@ func seek(ctx context.Context, f *searchFlags) (*sought, error) {
 	o.Set = append(slices.Clone(o.Set), "script=["+rollout.Update+"]")
 	versions := []string{f.from, f.to}
 	if f.from != "" {
-		o.Versions = []string{scenario.ArgoRollouts + "=" + f.to}
+		o.Versions = []string{q.component + "=" + f.to}
 	}
-	p, err := planOf(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), o)
+	p, err := planOf(ctx, drills.ScenarioPrefix+q.scenario.Name(), o)
 	if err != nil {
 		return nil, err
 	}
 	if f.from == "" {
-		versions = []string{p.Cells[0].Versions[scenario.ArgoRollouts]}
+		versions = []string{p.Cells[0].Versions[q.component]}
 	}
 	_, params, err := p.Cells[0].Load()
-	return &sought{searchFlags: f, cell: p.Cells[0], params: params.(*rollout.Params), limits: limits, versions: versions}, usage(err)
+	return &sought{searchFlags: f, quarry: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, usage(err)
 }

@@ -43,6 +43,14 @@ func TestASearchThatFindsNothingSaysHowFarItWent(t *testing.T) {
 	}
 }
 
+func TestNothingFoundOnAnUnreadReleaseIsNoProof(t *testing.T) {
+	t.Parallel()
+	code, stdout, _ := inProcess(t, "search", "--deployment", "../../manifests/examples/web.yaml", "--version", "kubernetes=v1.99.0")
+	if code != cli.ExitInconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
+		t.Errorf("code %d: %s", code, stdout)
+	}
+}
+
 // TestADrillOfWhatWasFoundPlaysIt, from wherever it stands.
 func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 	t.Parallel()
@@ -91,7 +99,8 @@ func TestASearchRefusesWhatItCannotUse(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"--moves 0", "--moves: 0 is no number of moves, expected 1 to 20"},
 		{"--most -1", "--most: -1 is no number of scripts"},
-		{"--guard overlaod", `--guard overlaod: unknown, did you mean "overload"?, expected one of missing, overload, to-nobody, stuck, opposite`},
+		{"--guard overlaod", `--guard overlaod: unknown, did you mean "overload"?, expected one of missing, opposite, overload, stuck, to-nobody`},
+		{"--deployment web.yaml --guard overload", "expected one of gap, short, stuck"},
 		{"--guard overload=much", `--guard overload=much: "much" is no limit of overload, expected such as overload=2`},
 		{"--guard stuck=2", `--guard stuck=2: "2" is no limit of stuck`},
 		{"--set script=[update]", "--set script: it is what is looked for"},

@@ -223,15 +223,5 @@ func (k key) quiet() judge.Claim {
 	for i := range k.Replicas {
 		of = append(of, workload.PodAt(i))
 	}
-	return judge.Claim{
-		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
-		Basis: []string{"no rule of the model has anything left to do"},
-		Check: judge.Quiet{
-			Of: of, For: k.Quiet.Std(), Window: series.Window{From: workload.StepQuiet, To: workload.StepQuiet},
-			Proof: &judge.Proof{
-				Cond:   judge.Cond{Series: workload.Answered, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{From: workload.StepAsk, To: workload.StepAsk},
-			},
-		},
-	}
+	return workload.QuietClaim(of, k.Quiet.Std())
 }

@@ -1,9 +1,7 @@
 package statefulsetpartition
 
 import (
-	"reckon.dev/reckon/harness/model/share"
 	"reckon.dev/reckon/harness/model/statefulset"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/workload"
 )
 
@@ -83,21 +81,4 @@ func (p played) going() []int {
 		}
 	}
 	return out
-}
-
-// model takes the rules of the controller manager, and the spec as the API server
-// of the run's Kubernetes version stores it.
-func (p *Params) model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec, known bool) {
-	rules, known = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
-	spec = p.Spec()
-	if !stores(versions) {
-		spec.MaxUnavailable = share.Share{}
-	}
-	return rules, spec, known
-}
-
-// stores says whether the API server keeps maxUnavailable: its gate is its own.
-func stores(versions map[string]string) bool {
-	server, _ := statefulset.RulesFor(versions[scenario.Kubernetes])
-	return server.MaxUnavailable
 }

@@ -26,20 +26,11 @@ type key struct {
 // ordinal and how few are ready are the same in all runs, which a test draws.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
-	rules, spec, known := p.model(in.Versions)
-	k := key{p, rules, spec, p.play(rules, spec, inOrder), stores(in.Versions)}
-	out := judge.Prediction{
-		Model:       "statefulset " + string(rules.Group),
-		Definitions: append(workload.StatefulDefinitions(p.Replicas, p.kept(), workload.V1, workload.V2), unready()),
-		Chart:       chart(),
-		Tables:      []judge.Table{k.table()},
-		Notes:       p.Origin.Remarks(),
-	}
-	if !known {
-		out.Notes = append(out.Notes, fmt.Sprintf("the model knows no Kubernetes %s: the nearest group, %s, was used",
-			scenario.ControllerManagerVersion(in.Versions), rules.Group))
-	}
-	out.Notes = append(out.Notes, k.gates(in.Versions)...)
+	rules, spec, _ := p.Model(in.Versions)
+	k := key{p, rules, spec, p.play(rules, spec, inOrder), workload.StoresMaxUnavailable(in.Versions)}
+	out := p.Prediction(in.Versions)
+	out.Definitions = append(workload.StatefulDefinitions(p.Replicas, p.kept(), workload.V1, workload.V2), unready())
+	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
 		out.Claims = append(out.Claims, k.order())
 		out.Claims = append(out.Claims, k.ordinals()...)
@@ -58,21 +49,6 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	out.Claims = append(out.Claims, k.rest("final", Drilled, k.played.final)...)
 	out.Claims = append(out.Claims, k.quiet())
 	return out, nil
-}
-
-// gates says where maxUnavailable is lost: the API server and the controller
-// manager have a gate each, and the default differs from version to version.
-func (k key) gates(versions map[string]string) []string {
-	switch {
-	case k.MaxUnavailable.Value == 0:
-		return nil
-	case !k.stores:
-		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server", versions[scenario.Kubernetes])}
-	case !k.rules.MaxUnavailable:
-		return []string{fmt.Sprintf("the controller manager %s ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off",
-			scenario.ControllerManagerVersion(versions))}
-	}
-	return nil
 }
 
 func (k key) basis(rules ...statefulset.Rule) []string {

@@ -216,7 +216,7 @@ func TestOneOrderOnly(t *testing.T) {
 			p.Stuck = rapid.IntRange(p.Partition, p.Replicas-1).Draw(rt, "which")
 		}
 		version := rapid.SampledFrom(versions).Draw(rt, "version")
-		rules, spec, _ := p.model(map[string]string{scenario.Kubernetes: version})
+		rules, spec, _ := p.Model(map[string]string{scenario.Kubernetes: version})
 		want := p.play(rules, spec, inOrder)
 		got := p.play(rules, spec, func(w *statefulset.World, stuck func(int, string) bool) { anyOrder(rt, w, stuck) })
 		if !slices.Equal(got.going(), want.going()) {

@@ -198,6 +198,11 @@ func (k Key) Still(d time.Duration) judge.Claim {
 			of = append(of, LiveOf(v), ReadyOf(v))
 		}
 	}
+	return QuietClaim(of, d)
+}
+
+// QuietClaim is that of any workload, about some of its series.
+func QuietClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
 		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
 		Basis: []string{"no rule of the model has anything left to do"},

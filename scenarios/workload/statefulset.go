@@ -6,6 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/share"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/harness/scenario"
@@ -56,4 +57,48 @@ func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet
 	mark(&set.Spec.Template, version)
 	linger(&set.Spec.Template, p.Linger.Std())
 	return set, nil
+}
+
+// Model takes the rules of the controller manager, and the spec as the API server
+// of the run's Kubernetes version stores it.
+func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec, known bool) {
+	rules, known = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
+	spec = p.Spec()
+	if !StoresMaxUnavailable(versions) {
+		spec.MaxUnavailable = share.Share{}
+	}
+	return rules, spec, known
+}
+
+// StoresMaxUnavailable says whether the API server keeps maxUnavailable: its gate is its own.
+func StoresMaxUnavailable(versions map[string]string) bool {
+	server, _ := statefulset.RulesFor(versions[scenario.Kubernetes])
+	return server.MaxUnavailable
+}
+
+// Prediction is an answer key without series and claims: the model, and what to know about it.
+func (p StatefulSet) Prediction(versions map[string]string) judge.Prediction {
+	rules, _, known := p.Model(versions)
+	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.Remarks()}
+	if !known {
+		out.Notes = append(out.Notes, fmt.Sprintf("the model knows no Kubernetes %s: the nearest group, %s, was used",
+			scenario.ControllerManagerVersion(versions), rules.Group))
+	}
+	out.Notes = append(out.Notes, p.gates(rules, versions)...)
+	return out
+}
+
+// gates says where maxUnavailable is lost: the API server and the controller
+// manager have a gate each, and the default differs from version to version.
+func (p StatefulSet) gates(rules statefulset.Rules, versions map[string]string) []string {
+	switch {
+	case p.MaxUnavailable.Value == 0:
+		return nil
+	case !StoresMaxUnavailable(versions):
+		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server", versions[scenario.Kubernetes])}
+	case !rules.MaxUnavailable:
+		return []string{fmt.Sprintf("the controller manager %s ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off",
+			scenario.ControllerManagerVersion(versions))}
+	}
+	return nil
 }

@@ -74,3 +74,6 @@ func (g Group) Basis(rule Rule) Basis {
 
 // Basis is that of the rules' group.
 func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+
+// Release is the one at which one of Groups was read.
+func (g Group) Release() string { return tags[slices.Index(Groups(), g)] }

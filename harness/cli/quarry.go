@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/statefulset"
+	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/moves"
+	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/rollout/faults"
+	"reckon.dev/reckon/scenarios/scripted"
+	"reckon.dev/reckon/scenarios/workload"
+)
+
+// A quarry is a kind of object that a search can be about.
+type quarry struct {
+	// scenario plays scripts on it, and has the name of the flag for its manifest.
+	scenario         scenario.Scenario
+	component, title string
+	// all can be looked for, with these limits, and usual is unless somebody chooses. limited is
+	// one that takes another limit.
+	all, usual map[string]float64
+	limited    string
+	// name is that of the user's object, "" if there is none.
+	name func(*sought) string
+	// read says whether the model has read a release.
+	read func(version string) bool
+	find func(context.Context, *sought) found
+}
+
+func (q quarry) names() []string { return slices.Sorted(maps.Keys(q.all)) }
+
+func readBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
+	return func(version string) bool {
+		_, known := rulesFor(scenario.ModelVersion(version))
+		return known
+	}
+}
+
+func quarryOf(o plan.Overrides) quarry {
+	switch {
+	case o.Deployment != "":
+		return workloadQuarry(scripted.Deployment{})
+	case o.StatefulSet != "":
+		return workloadQuarry(scripted.StatefulSet{})
+	}
+	return rolloutQuarry()
+}
+
+func rolloutQuarry() quarry {
+	q := quarry{scenario: rollout.Scenario{}, component: scenario.ArgoRollouts, title: "Argo Rollouts",
+		all: faults.Usual(), usual: faults.Usual(), limited: moves.Overload, find: findInRollout}
+	q.all[moves.Missing] = moves.MissingLimit
+	q.read = readBy(rollouts.RulesFor)
+	q.name = func(s *sought) string {
+		if subject := s.params.(*rollout.Params).Subject; subject != nil {
+			return fmt.Sprintf("%s of %s", subject.Name, subject.Place)
+		}
+		return ""
+	}
+	return q
+}
+
+func findInRollout(ctx context.Context, s *sought) found {
+	on := func(version string, params any) *faults.Rollout {
+		return &faults.Rollout{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
+	}
+	var answer faults.Answer
+	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
+		answer = r.Search(ctx, s.moves)
+	} else {
+		answer = r.Compare(ctx, rulesOf(s.latest()), s.moves)
+	}
+	out := found{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []wrong{}}
+	for _, f := range answer.Faults {
+		w := wrong{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
+		w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
+		for _, move := range f.Script {
+			w.Script = append(w.Script, move.String())
+		}
+		for _, one := range f.Wrong {
+			w.add(one.What, one.Says, one.Basis...)
+		}
+		for _, group := range f.On {
+			w.On = append(w.On, string(group))
+		}
+		out.Faults = append(out.Faults, w)
+	}
+	return out
+}
+
+func rulesOf(version string) rollouts.Rules {
+	rules, _ := rollouts.RulesFor(scenario.ModelVersion(version))
+	return rules
+}
+
+func (w *wrong) add(what, says string, basis ...rollouts.Basis) {
+	w.What, w.Says, w.Basis = add(w.What, what), add(w.Says, says), add(w.Basis, texts(basis...)...)
+}
+
+func workloadQuarry(of scenario.Scenario) quarry {
+	return quarry{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", read: readBy(statefulset.RulesFor),
+		all: scripted.Usual(), usual: scripted.Usual(), limited: workload.Short, name: (*sought).manifest, find: findInWorkload}
+}
+
+func findInWorkload(ctx context.Context, s *sought) found {
+	search := scripted.Search{Params: s.params, Limits: s.limits}
+	for _, v := range s.versions {
+		search.Releases = append(search.Releases, scenario.ModelVersion(v))
+	}
+	result := search.Run(ctx, s.moves)
+	out := found{Moves: result.Moves, States: result.States, Complete: result.Whole, Faults: []wrong{}}
+	for _, f := range result.Found {
+		what := f.What.What
+		i := slices.IndexFunc(out.Faults, func(w wrong) bool { return slices.Equal(w.Script, f.Moves) })
+		if i < 0 {
+			w := wrong{Script: f.Moves, moves: len(f.Moves)}
+			w.with = func(params any) bool {
+				return scripted.Search{Params: params, Releases: search.Releases, Limits: s.limits}.Has(what, f.Moves)
+			}
+			w.On, w.Not = linesWith(search, what, f.Moves)
+			i, out.Faults = len(out.Faults), append(out.Faults, w)
+		}
+		out.Faults[i].add(what, search.Says(what, f.Moves), f.What.By)
+	}
+	return out
+}
+
+// linesWith are the lines of Kubernetes that have a fault, and those that have not. They are
+// those of StatefulSets: Deployments have the same pods on all.
+func linesWith(search scripted.Search, what string, script []string) (on []string, not string) {
+	var without []string
+	search.Releases = slices.Clone(search.Releases)
+	for _, group := range statefulset.Groups() {
+		if search.Releases[len(search.Releases)-1] = group.Release(); search.Has(what, script) {
+			on = append(on, string(group))
+		} else {
+			without = append(without, string(group))
+		}
+	}
+	return on, strings.Join(without, ", v")
+}
