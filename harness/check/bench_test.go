@@ -1,11 +1,19 @@
+//go:build linux
+
 package check_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
+
+	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/check"
 	"reckon.dev/reckon/harness/render"
@@ -59,4 +67,53 @@ func BenchmarkCheck(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkBesideLinters times whole programs on the same files: $RECKON, and the linters
+// that are in PATH.
+func BenchmarkBesideLinters(b *testing.B) {
+	programs := [][]string{
+		{os.Getenv("RECKON"), "check"},
+		{"kube-linter", "lint"},
+		{"kubeconform", "-ignore-missing-schemas", "-schema-location", rolloutSchema(b) + "/{{.ResourceKind}}.json"},
+	}
+	for _, n := range []int{1, 100, 10000} {
+		dir := thousands(b, n)
+		for _, p := range programs {
+			b.Run(fmt.Sprint(filepath.Base(p[0]), "/", n), func(b *testing.B) {
+				if _, err := exec.LookPath(p[0]); err != nil {
+					b.Skip(err)
+				}
+				for b.Loop() {
+					cmd := exec.Command(p[0], append(p[1:], dir)...)
+					if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 1 { // findings
+						b.Fatal(err)
+					}
+					b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
+				}
+			})
+		}
+	}
+}
+
+// rolloutSchema is a directory with that of the CRD, so that kubeconform needs no network.
+func rolloutSchema(b *testing.B) string {
+	must := func(out []byte, err error) []byte {
+		if err != nil {
+			b.Fatal(err)
+		}
+		return out
+	}
+	module := must(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/argoproj/argo-rollouts").Output())
+	var crd struct {
+		Spec struct {
+			Versions []struct {
+				Schema struct{ OpenAPIV3Schema json.RawMessage }
+			}
+		}
+	}
+	must(nil, yaml.Unmarshal(must(os.ReadFile(strings.TrimSpace(string(module))+"/manifests/crds/rollout-crd.yaml")), &crd))
+	dir := b.TempDir()
+	must(nil, os.WriteFile(filepath.Join(dir, "rollout.json"), crd.Spec.Versions[0].Schema.OpenAPIV3Schema, 0o644))
+	return dir
 }

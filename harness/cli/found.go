@@ -28,11 +28,13 @@ type found struct {
 	Unread []string `json:"unread,omitempty"`
 	// Moves is how many moves the scripts had that were all looked at, States where they led.
 	// Complete: longer scripts lead nowhere else.
-	Moves       int     `json:"moves"`
-	States      int     `json:"states"`
-	Complete    bool    `json:"complete"`
-	Interrupted bool    `json:"interrupted,omitempty"`
-	Faults      []wrong `json:"faults"`
+	Moves       int  `json:"moves"`
+	States      int  `json:"states"`
+	Complete    bool `json:"complete"`
+	Interrupted bool `json:"interrupted,omitempty"`
+	// Crowded: it ended before the moves that were asked for, as more would take too much memory.
+	Crowded bool    `json:"crowded,omitempty"`
+	Faults  []wrong `json:"faults"`
 	// More is how many others were found, of as many moves or more.
 	More int `json:"more"`
 	// None are the things that go wrong after no script.
@@ -65,6 +67,7 @@ type wrong struct {
 func (s *sought) find(ctx context.Context) found {
 	out := s.quarry.find(ctx, s)
 	out.Versions, out.None = s.versions, slices.Sorted(maps.Keys(s.limits))
+	out.Crowded = out.Moves < s.moves && !out.Complete && ctx.Err() == nil
 	out.Unread = slices.DeleteFunc(slices.Clone(s.versions), s.read)
 	if len(s.versions) > 1 {
 		out.None = append(out.None, faults.Otherwise)
@@ -205,6 +208,9 @@ func (f found) ending() string {
 	}
 	if len(f.Unread) > 0 {
 		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unread, " and ")))
+	}
+	if f.Crowded {
+		out = append(out, "More moves would take too much memory.")
 	}
 	if f.Interrupted {
 		out = append(out, "Interrupted.")

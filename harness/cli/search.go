@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,9 @@ type searchFlags struct {
 
 // mostMoves bounds --moves: scripts grow in number four- to fivefold with each.
 const mostMoves = 20
+
+// searchMemory is where garbage is collected at the latest, in bytes.
+const searchMemory = 800 << 20
 
 func newSearch(a *app) *cobra.Command {
 	f := &searchFlags{}
@@ -150,11 +154,13 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if err != nil {
 		return err
 	}
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(searchMemory))
+	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	out := s.find(ctx)
 	codes := []int{ExitPass}
 	if len(out.Faults) > 0 {
 		codes = append(codes, ExitFail)
-	} else if len(out.Unread) > 0 {
+	} else if len(out.Unread) > 0 || out.Crowded {
 		codes = append(codes, ExitInconclusive)
 	}
 	if ctx.Err() != nil {

@@ -19,6 +19,8 @@ type Space[S, M any, F comparable] struct {
 	// Next are the steps that can follow on a state. It is called by several at a time, and
 	// need not tell what is known: that was found by as many moves or fewer.
 	Next func(state S, known func(F) bool) []Step[S, M, F]
+	// Room bounds memory: after a move that leads to more new states, the search ends. 0 is no bound.
+	Room int
 }
 
 // A Step is a move, the state that it leads to, and what is found on the way.
@@ -57,7 +59,7 @@ type place[M any] struct {
 }
 
 // batch bounds the steps that wait to be sorted, which hold states that nobody needs.
-const batch = 1024
+const batch = 128
 
 type searcher[S, M any, F comparable] struct {
 	Space[S, M, F]
@@ -73,13 +75,13 @@ type node[S any] struct {
 	at    int32
 }
 
-// Search looks at all that up to most moves lead to, or until the context ends: then Moves
+// Search looks at all that up to most moves lead to, or until the context or the room ends: then Moves
 // says how far it came.
 func (s Space[S, M, F]) Search(ctx context.Context, start S, most int) Result[M, F] {
 	x := &searcher[S, M, F]{Space: s, seen: map[form]struct{}{}, found: map[F]bool{}}
 	x.add(sum(s.Form(nil, start)), place[M]{from: -1})
 	level := []node[S]{{start, 0}}
-	for x.result.Moves < most && !x.result.Whole {
+	for x.result.Moves < most && len(level) > 0 {
 		known := len(x.places)
 		next, done := x.level(ctx, level, x.result.Moves+1 < most)
 		if !done {
@@ -132,6 +134,9 @@ func (x *searcher[S, M, F]) level(ctx context.Context, level []node[S], keep boo
 				}
 			}
 			part[i].state = *new(S)
+		}
+		if x.Room > 0 && len(next) > x.Room {
+			next, keep = nil, false
 		}
 	}
 	return next, true

@@ -93,3 +93,13 @@ func TestNoFewerMovesLeadThere(t *testing.T) {
 		}
 	})
 }
+
+func TestASearchWithoutRoomSaysHowFarItCame(t *testing.T) {
+	t.Parallel()
+	space := numbers(1 << 40)
+	space.Room = 100
+	got := space.Search(t.Context(), 1, 30)
+	if want := numbers(1<<40).Search(t.Context(), 1, got.Moves); got.Whole || got.Moves == 30 || got.States != want.States {
+		t.Errorf("%+v, and with room %+v", got, want)
+	}
+}

@@ -47,6 +47,7 @@ func (s Search) Run(ctx context.Context, moves int) search.Result[string, Kind] 
 		form   string
 	}
 	space := search.Space[state, string, Kind]{
+		Room: 200_000,
 		Form: func(to []byte, at state) []byte { return append(to, at.form...) },
 		Next: func(from state, _ func(Kind) bool) (out []search.Step[state, string, Kind]) {
 			for _, m := range s.moves(s.play(from.script)[0]) {

@@ -45,9 +45,12 @@ type kind struct{ what, by string }
 
 func (f fault) kind() kind { return kind{f.what, fmt.Sprint(f.by)} }
 
+// room is how many states a search goes on from at once: they stay below 1 GB.
+const room = 200_000
+
 // search plays all scripts of up to so many moves, or for as long as the context lasts.
 func (g game[S]) search(ctx context.Context, moves int) search.Result[turn, kind] {
-	space := search.Space[S, turn, kind]{Form: g.form, Next: func(from S, known func(kind) bool) []search.Step[S, turn, kind] {
+	space := search.Space[S, turn, kind]{Room: room, Form: g.form, Next: func(from S, known func(kind) bool) []search.Step[S, turn, kind] {
 		var out []search.Step[S, turn, kind]
 		for _, move := range g.moves(from) {
 			played := g.make(from, move, func(f fault) bool { return known(f.kind()) })
