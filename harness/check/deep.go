@@ -99,7 +99,7 @@ func (a *asker) playable(of *specimen, replicas int) *faults.Rollout {
 func (a *asker) descend(ctx context.Context, dives []*dive, moves int) bool {
 	answers := make([]faults.Answer, len(dives))
 	for i, d := range dives {
-		if answers[i] = a.playable(d.specimen, d.replicas).Search(ctx, moves); ctx.Err() != nil {
+		if answers[i] = a.playable(d.specimen, d.replicas).Search(ctx, moves); answers[i].Moves < moves && !answers[i].Whole {
 			return false
 		}
 	}

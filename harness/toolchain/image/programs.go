@@ -133,9 +133,14 @@ func (c *closure) libraries(name, file string) error {
 			return fmt.Errorf("%s: its loader: %w", name, err)
 		}
 	}
+	// The first section is none by definition. In conda-forge's programs patchelf has written a
+	// segment's header over it, which reads as a dynamic section.
+	if len(f.Sections) > 0 {
+		f.Sections[0].Type = elf.SHT_NULL
+	}
 	libs, err := f.ImportedLibraries()
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: its libraries: %w", name, err)
 	}
 	for _, lib := range libs {
 		if err := c.sharedObject(lib); err != nil {
