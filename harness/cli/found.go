@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +17,6 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/durable"
-	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
@@ -26,6 +28,8 @@ type found struct {
 	Versions []string `json:"versions"`
 	// Unread are those of them that the model has not read: it answers for the nearest.
 	Unread []string `json:"unread,omitempty"`
+	// Notes are what was assumed of the manifest.
+	Notes []string `json:"notes,omitempty"`
 	// Moves is how many moves the scripts had that were all looked at, States where they led.
 	// Complete: longer scripts lead nowhere else.
 	Moves       int  `json:"moves"`
@@ -79,19 +83,21 @@ func (s *sought) find(ctx context.Context) found {
 		out.Faults, out.More = out.Faults[:s.most], len(out.Faults)-s.most
 	}
 	for i, w := range out.Faults {
-		out.Faults[i].Safe = s.safe(w)
+		if w.with != nil {
+			out.Faults[i].Safe = s.safe(w)
+		}
 	}
 	return out
 }
 
 // safe finds parameters on which a fault hangs: one value of each, as somebody might set it.
-// With other replicas or steps it is another subject, and the script may not fit it.
+// With other replicas, steps or partition it is another subject, and the script may not fit it.
 func (s *sought) safe(w wrong) []string {
 	var out []string
 	said := ""
 	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}
 	for _, v := range scenario.Variants(s.scenario.Defaults(), s.params) {
-		if v.Name != said && v.Name != "replicas" && v.Name != "steps" && v.Accepted(s.scenario, versions) && !w.with(v.Params) {
+		if v.Name != said && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) && v.Accepted(s.scenario, versions) && !w.with(v.Params) {
 			said = v.Name
 			out = append(out, v.Name+"="+v.Then)
 		}
@@ -123,6 +129,9 @@ func (a *app) printFound(s *sought, out found) error {
 	}
 	page := a.page()
 	page.Text("", s.about())
+	for _, note := range out.Notes {
+		page.Text("note: ", note)
+	}
 	for i, w := range out.Faults {
 		page.Text("", "")
 		s.print(page, i+1, w)
@@ -166,7 +175,8 @@ func counted(n int, noun string) string {
 // lines says which releases have it.
 func (w wrong) lines() string {
 	if w.Not == "" {
-		return "on every release that the model knows, v" + w.On[0] + " to v" + w.On[len(w.On)-1]
+		first, _, _ := strings.Cut(w.On[0], "-")
+		return "on every release that the model knows, v" + first + " to v" + w.On[len(w.On)-1]
 	}
 	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.On, ", v"), w.Not)
 	if len(w.Because) > 0 {
@@ -200,7 +210,7 @@ func quoted(word string) string {
 func (f found) ending() string {
 	var out []string
 	if f.More > 0 {
-		out = append(out, fmt.Sprintf("%d more were found, of as many moves or more (--most 0).", f.More))
+		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.More))
 	}
 	all := "all scripts of up to " + counted(f.Moves, "move")
 	if f.Complete {
@@ -216,14 +226,27 @@ func (f found) ending() string {
 		out = append(out, "Interrupted.")
 	}
 	if len(f.None) > 0 && f.Moves > 0 {
-		out = append(out, fmt.Sprintf("None: %s.", strings.Join(f.None, ", ")))
+		none := "None"
+		if len(f.Versions) > 1 {
+			none = "None that is new in " + f.Versions[1]
+		}
+		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.None, ", ")))
 	}
 	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.States)), " ")
 }
 
-// write writes the drill file that is asked for, unless nothing was found.
+// foundSummary tells the drill files that a search may replace.
+const foundSummary = "what reckon search found"
+
+// write writes the drill file that is asked for. Where nothing was found, that of an earlier search goes.
 func (s *sought) write(all []wrong) error {
-	if s.file == "" || len(all) == 0 {
+	if s.file == "" {
+		return nil
+	}
+	if len(all) == 0 {
+		if err := os.Remove(s.file); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 		return nil
 	}
 	text, err := s.drill(all, filepath.Dir(s.file))
@@ -243,7 +266,7 @@ func (s *sought) drill(all []wrong, dir string) ([]byte, error) {
 		Kind       string          `json:"kind"`
 		Metadata   drills.Metadata `json:"metadata"`
 		Spec       spec            `json:"spec"`
-	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: "what reckon search found"}, spec{[]drills.Scenario{}}}
+	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: foundSummary}, spec{[]drills.Scenario{}}}
 	for i, w := range all {
 		params, err := s.parameters(w.Script, dir)
 		if err != nil {
@@ -294,7 +317,7 @@ func (s *sought) parameters(script []string, dir string) (map[string]any, error)
 
 // from is a file as it is named from a directory.
 func from(dir, file string) (string, error) {
-	if file == fleet.Stdin || filepath.IsAbs(file) {
+	if filepath.IsAbs(file) {
 		return file, nil
 	}
 	dir, err := filepath.Abs(dir)

@@ -80,7 +80,10 @@ func findInRollout(ctx context.Context, s *sought) found {
 	out := found{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []wrong{}}
 	for _, f := range answer.Faults {
 		w := wrong{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
-		w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
+		// What only ends otherwise cannot be asked of one release.
+		if slices.ContainsFunc(f.Wrong, func(one faults.Wrong) bool { return one.What != faults.Otherwise }) {
+			w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
+		}
 		for _, move := range f.Script {
 			w.Script = append(w.Script, move.String())
 		}
@@ -116,6 +119,9 @@ func findInWorkload(ctx context.Context, s *sought) found {
 	}
 	result := search.Run(ctx, s.moves)
 	out := found{Moves: result.Moves, States: result.States, Complete: result.Whole, Faults: []wrong{}}
+	if key, err := scenario.Ask(s.scenario, scenario.Input{Params: s.params, Versions: s.cell.Versions}); err == nil {
+		out.Notes = key.Notes
+	}
 	for _, f := range result.Found {
 		what := f.What.What
 		i := slices.IndexFunc(out.Faults, func(w wrong) bool { return slices.Equal(w.Script, f.Moves) })
@@ -138,10 +144,14 @@ func linesWith(search scripted.Search, what string, script []string) (on []strin
 	var without []string
 	search.Releases = slices.Clone(search.Releases)
 	for _, group := range statefulset.Groups() {
+		name := string(group)
+		if group == statefulset.Group134 {
+			name = "1.34.2-1.34.x"
+		}
 		if search.Releases[len(search.Releases)-1] = group.Release(); search.Has(what, script) {
-			on = append(on, string(group))
+			on = append(on, name)
 		} else {
-			without = append(without, string(group))
+			without = append(without, name)
 		}
 	}
 	return on, strings.Join(without, ", v")

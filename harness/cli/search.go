@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
@@ -23,6 +25,7 @@ import (
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/rollout/faults"
 	"reckon.dev/reckon/scenarios/scripted"
+	"reckon.dev/reckon/scenarios/workload"
 )
 
 type searchFlags struct {
@@ -87,19 +90,23 @@ With --confirm each script that is told is played on the real controller.
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
-	before(cmd, func(*cobra.Command) error { return f.check() })
+	before(cmd, func(cmd *cobra.Command) error { return cmp.Or(f.check(cmd), f.checkFile()) })
 	return cmd
 }
 
-func (f *searchFlags) check() error {
+func (f *searchFlags) check(cmd *cobra.Command) error {
+	for _, name := range []string{"rollout", "deployment", "statefulset", "from", "to"} {
+		if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
+			return fmt.Errorf("--%s is empty: give it a value, or leave it out", name)
+		}
+	}
 	switch {
 	case f.moves < 1 || f.moves > mostMoves:
 		return fmt.Errorf("--moves: %d is no number of moves, expected 1 to %d", f.moves, mostMoves)
 	case f.most < 0:
 		return fmt.Errorf("--most: %d is no number of scripts, expected 1 or more, or 0 for all", f.most)
-	}
-	if _, err := os.Stat(filepath.Dir(f.file)); err != nil {
-		return fmt.Errorf("--drill %s: %w", f.file, err)
+	case slices.ContainsFunc(f.Versions, func(v string) bool { return strings.HasPrefix(v, "kube-controller-manager=") }):
+		return errors.New("--version kube-controller-manager: a search is about whole releases, expected kubernetes=VERSION")
 	}
 	for _, v := range []struct{ flag, version string }{{"--from", f.from}, {"--to", f.to}} {
 		if v.version != "" && !semver.IsValid(scenario.ModelVersion(v.version)) {
@@ -112,6 +119,29 @@ func (f *searchFlags) check() error {
 		}
 	}
 	return nil
+}
+
+// checkFile refuses a drill file that cannot be written, or not be played.
+func (f *searchFlags) checkFile() error {
+	if f.file == "" {
+		return nil
+	}
+	if path, _, _ := strings.Cut(f.manifest(), "#"); path == fleet.Stdin {
+		return errors.New("--drill: a drill names its manifest by a file, and standard input is none: save it first")
+	}
+	if _, err := os.Stat(filepath.Dir(f.file)); err != nil {
+		return fmt.Errorf("--drill %s: %w", f.file, err)
+	}
+	info, err := os.Stat(f.file)
+	if err != nil {
+		return nil
+	}
+	if info.Mode().IsRegular() {
+		if text, err := os.ReadFile(f.file); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(foundSummary))) {
+			return nil
+		}
+	}
+	return fmt.Errorf("--drill %s is there, and no search wrote it: name another file", f.file)
 }
 
 // limits are those of what is looked for.
@@ -128,7 +158,7 @@ func (f *searchFlags) limits(q quarry) (map[string]float64, error) {
 		}
 		if given {
 			var err error
-			if limit, err = strconv.ParseFloat(text, 64); err != nil || limit < 0 || name == faults.Stuck || name == faults.Opposite {
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{faults.Stuck, faults.Opposite, workload.Gap}, name) {
 				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.limited)
 			}
 		}

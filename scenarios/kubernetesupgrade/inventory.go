@@ -41,6 +41,12 @@ var looked = map[string]string{
 
 func inventory(f *fleet.Workloads) *Inventory {
 	out := &Inventory{Digest: f.Digest, Problems: f.Problems, LeftOut: len(f.LeftOut)}
+	var scalers []fleet.Scaler
+	for _, o := range f.Objects {
+		if s, is := fleet.ScalerOf(o); is {
+			scalers = append(scalers, s)
+		}
+	}
 	for _, o := range f.Objects {
 		if looked[o.GetKind()] == "" {
 			continue
@@ -50,11 +56,23 @@ func inventory(f *fleet.Workloads) *Inventory {
 			spec := fleet.Mapping(o.Object, "spec")
 			strategy := fleet.Mapping(spec, "updateStrategy")
 			m.Replicas, m.Partition = number(spec["replicas"], 1), number(fleet.Mapping(strategy, "rollingUpdate")["partition"], 0)
+			m.Replicas = bounded(m, scalers)
 			m.OnDelete = strategy["type"] == "OnDelete"
 		}
 		out.Members = append(out.Members, m)
 	}
 	return out
+}
+
+// bounded are the replicas that its autoscaler leaves it: that enforces its bounds without any
+// metric, unless there are 0 (pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler).
+func bounded(m Member, scalers []fleet.Scaler) int {
+	for _, s := range scalers {
+		if m.Replicas > 0 && s.Target.Kind == m.Kind && s.Target.Namespace == m.Namespace && s.Target.Name == m.Name {
+			return max(s.Least, min(s.Most, m.Replicas))
+		}
+	}
+	return m.Replicas
 }
 
 func number(value any, fallback int) int {

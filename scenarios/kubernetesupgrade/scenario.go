@@ -115,7 +115,7 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		case semver.Compare(scenario.ModelVersion(release), scenario.ModelVersion(before)) < 0:
 			return scenario.Refuse(field, "%s is older than %s: a control plane is not taken back", release, before)
 		case minor(release)-minor(before) > 1:
-			return scenario.Refuse(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way, through=[v1.%d.0]", release, minor(release)-minor(before), before, minor(before)+1)
+			return scenario.Refuse(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
 		}
 	}
 	if p.Watch.Std() < time.Second {

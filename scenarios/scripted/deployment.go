@@ -60,7 +60,7 @@ func (d deploymentModel) do(m move, version string) error {
 	switch m.verb {
 	case Scale:
 		d.Scale(m.n)
-		return checkSize(m.n, workload.MostReplicas)
+		return checkSize(m.n, workload.MostReplicas*3/2) // a search adds half
 	case Break:
 		d.Limit(version, 0)
 	default:

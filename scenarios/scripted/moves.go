@@ -41,7 +41,10 @@ func parse(text string, verbs []string) (move, error) {
 			out, numbered = move{words[0] + " N", n}, true
 		}
 	}
-	if !slices.Contains(verbs, out.verb) || numbered != strings.HasSuffix(out.verb, "N") {
+	if !numbered && len(words) > 0 && slices.Contains(verbs, words[0]+" N") {
+		return out, fmt.Errorf("%q: expected a number of 0 or more, such as %s 2", text, words[0])
+	}
+	if !slices.Contains(verbs, out.verb) {
 		return out, fmt.Errorf("unknown move %q%s, expected one of %s", text, nearest.Hint(out.verb, verbs), strings.Join(verbs, ", "))
 	}
 	return out, nil

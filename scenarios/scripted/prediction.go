@@ -42,6 +42,9 @@ func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
 			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
 	}
 	out.Guards = []judge.Guard{guard(workload.Gap, 1-least), guard(workload.Short, floor-least)}
+	if last := c.back(0); last.stuck() {
+		out.Notes = append(out.Notes, "stuck: "+last.stays())
+	}
 	out.Chart = c.chart(all)
 	return out, nil
 }

@@ -102,14 +102,11 @@ func (s Search) faults(on []*course) []Kind {
 	if old == c {
 		return out
 	}
-	if !slices.Equal(old.back(1).rest, c.back(1).rest) {
-		return nil // follows from what was found before
-	}
 	before := s.wrong(old)
 	out = slices.DeleteFunc(out, func(k Kind) bool {
-		return slices.ContainsFunc(before, func(b Kind) bool { return b.What == k.What })
+		return k.What == Stuck && old.back(0).stuck() || slices.ContainsFunc(before, func(b Kind) bool { return b.What == k.What })
 	})
-	if l := c.back(0); !slices.Equal(old.back(0).rest, l.rest) {
+	if l := c.back(0); !slices.Equal(old.back(0).rest, l.rest) && slices.Equal(old.back(1).rest, c.back(1).rest) {
 		out = append(out, Kind{Otherwise, l.verb, l.decided})
 	}
 	return out
@@ -135,8 +132,15 @@ func (s Search) wrong(c *course) (out []Kind) {
 
 func (l leg) stuck() bool { return l.pending && slices.Contains(l.good, l.template) }
 
+func (l leg) stays() string {
+	return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.rest)
+}
+
 // Has says whether that goes wrong after the script.
 func (s Search) Has(what string, script []string) bool {
+	if what != Otherwise { // whatever an earlier release does
+		s.Releases = s.Releases[len(s.Releases)-1:]
+	}
 	on := s.play(script)
 	return on != nil && slices.ContainsFunc(s.faults(on), func(k Kind) bool { return k.What == what })
 }
@@ -151,7 +155,7 @@ func (s Search) Says(what string, script []string) string {
 	case workload.Short:
 		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s", l.dip.ready, l.floor, l.rest)
 	case Stuck:
-		return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.rest)
+		return l.stays()
 	}
 	return fmt.Sprintf("ends with ready pods %s, not %s", l.rest, on[0].back(0).rest)
 }

@@ -35,6 +35,7 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		{StatefulSet{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
 		{StatefulSet{}, parallel, "v1.34.3", Stuck, ""},
 		{StatefulSet{}, parallel, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
+		{StatefulSet{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
 		{StatefulSet{}, parallel, "v1.34.3 v1.35.4", Otherwise, ""},
 	} {
 		got := ""
@@ -102,8 +103,8 @@ func TestMovesThatCannotBeAreNamed(t *testing.T) {
 		{Deployment{}, `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
 		{Deployment{}, `"roll back"`, "no update to roll back"},
 		{Deployment{}, `"delete 1"`, "unknown move"},
-		{Deployment{}, `"scale N"`, "unknown move"},
-		{Deployment{}, `"scale 0"`, "expected 1 to 2000 replicas"},
+		{Deployment{}, `"scale N"`, "expected a number"},
+		{Deployment{}, `"scale 0"`, "expected 1 to 3000 replicas"},
 		{StatefulSet{}, `"delete 3"`, "no pod at ordinal 3"},
 		{StatefulSet{}, `"bad update","break"`, "v2 has no ready pod"},
 	} {

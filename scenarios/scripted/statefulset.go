@@ -69,7 +69,7 @@ func (s statefulModel) do(m move, version string) error {
 		}
 	case Delete:
 		if s.Tell(statefulset.Terminating, m.n) != nil {
-			return fmt.Errorf("there is no pod at ordinal %d then", m.n)
+			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
 		}
 	case Break:
 		for ordinal, pod := range s.Pods() {

@@ -219,6 +219,9 @@ func (m *Manifest) deployment() error {
 	if err := fleet.Typed(m.object.Object, &d); err != nil {
 		return err
 	}
+	if d.Spec.Paused {
+		m.Notes = append(m.Notes, "spec.paused holds every update back: this is what happens once it is resumed")
+	}
 	usual := DefaultDeployment(int(or(d.Spec.Replicas, 1)))
 	m.set("replicas", "spec.replicas", usual.Replicas)
 	m.set("strategy", "spec.strategy.type", usual.Strategy)
@@ -245,6 +248,9 @@ func (m *Manifest) statefulSet() error {
 		return err
 	}
 	m.set("replicas", "spec.replicas", int(or(s.Spec.Replicas, 1)))
+	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
+		m.Notes = append(m.Notes, fmt.Sprintf("ordinals count from 0 here, which is your pod %d", o.Start))
+	}
 	policy := s.Spec.PodManagementPolicy
 	if policy == "" {
 		policy = appsv1.OrderedReadyPodManagement
