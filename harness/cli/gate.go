@@ -146,7 +146,16 @@ func (p gatePlan) joined(f *gateFlags) (*plan.Plan, []int) {
 	if f.baselines != "" { // the old version's runs are there
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
-	return plan.Join(p.old, p.new, p.swaps)
+	all, from := plan.Join(p.old, p.new, p.swaps)
+	// The change itself takes longest: begun last, it would run alone at the end.
+	if i := slices.Index(from, 2); i > 0 {
+		all.Cells, from = first(all.Cells, i), first(from, i)
+	}
+	return all, from
+}
+
+func first[T any](all []T, i int) []T {
+	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 }
 
 func (a *app) gate(ctx context.Context, f *gateFlags) error {

@@ -1,11 +1,13 @@
 package kubernetesupgrade_test
 
 import (
+	"slices"
 	"testing"
 
 	"reckon.dev/reckon/harness/doctored"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/scenarios/population"
 )
 
 // restarted is v1.33.4 to v1.34.0, which replaces the pods of StatefulSets.
@@ -31,6 +33,13 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 				return f.Object == nil || f.Object.Name != "db-0" || f.Object.Change == recording.Added && f.T < tp.Facts[tp.StepBegin(watch)].T
 			})
 		}, "StatefulSets under kube-controller-manager v1.34.0"},
+		"the API server does not start": {func(tp *doctored.Tape) {
+			for i, f := range tp.Facts {
+				if f.Step != nil && f.Step.Name == "start kube-apiserver v1.34.0" && f.Step.Phase == "end" {
+					tp.Facts[i].Step = &recording.Step{Name: f.Step.Name, Phase: "end", Error: "it ended"}
+				}
+			}
+		}, "starts kube-apiserver v1.34.0"},
 		"somebody edits the Deployment": {func(tp *doctored.Tape) {
 			i := tp.Find("deployments.apps", 0, named("web"))
 			edited := tp.Insert(tp.StepBegin(watch), i, func(o *recording.Object) { o.Change = recording.Modified })
@@ -59,5 +68,15 @@ func TestAPartWithoutASignOfLifeProvesNothing(t *testing.T) {
 		if c.ID == "Deployments under kube-controller-manager v1.34.0" && c.Status != "inconclusive" {
 			t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 		}
+	}
+}
+
+func TestAFleetThatWasNotTakenIsNotLoaded(t *testing.T) {
+	t.Parallel()
+	tp := doctored.Load(t, restarted)
+	i := tp.StepBegin("deploy the fleet") + 1
+	tp.Facts = slices.Insert(tp.Facts, i, recording.Fact{T: tp.Facts[i].T, Log: &recording.Log{Component: population.Rejected, Line: "web is invalid"}})
+	if c := tp.Verdict().Claims[0]; c.ID != "loaded" || c.Status != "inconclusive" {
+		t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 	}
 }

@@ -53,7 +53,10 @@ func (p Plan) Answer(version string, limits map[string]float64) judge.Prediction
 func (p Plan) key(rules rollouts.Rules) key {
 	play := p.Play(rules)
 	k := key{Plan: p, trace: play.Trace, stops: play.Stops, rules: rules}
-	k.states(func(l load) {
+	k.states(func(l load, sure bool) {
+		if sure {
+			k.surelyNobody = max(k.surelyNobody, l.nobody())
+		}
 		k.worst.overload, k.worst.missing, k.worst.nobody = max(k.worst.overload, l.overload()), max(k.worst.missing, l.missing()), max(k.worst.nobody, l.nobody())
 	})
 	return k
@@ -76,6 +79,8 @@ type key struct {
 	rules rollouts.Rules
 	// worst are the greatest values of the loads that the trace passes through.
 	worst struct{ overload, missing, nobody float64 }
+	// surelyNobody is what of the worst hangs on no race.
+	surelyNobody float64
 }
 
 // basis are the places of rules; those that the version does not have are left out.
@@ -208,7 +213,7 @@ func (k key) routing() []judge.Claim {
 func (k key) to(rules ...rollouts.Rule) judge.Claim {
 	return judge.Claim{
 		ID: "to-nobody", Sentence: "the greatest share of the traffic, in percent, that leads to a version without an available pod", Basis: k.basis(rules...),
-		Check: judge.Bound{Of: Nobody, Extreme: judge.Greatest, Low: k.worst.nobody, High: k.worst.nobody, Unit: "%", Window: k.Drilled()},
+		Check: judge.Bound{Of: Nobody, Extreme: judge.Greatest, Low: k.surelyNobody, High: k.worst.nobody, Unit: "%", Window: k.Drilled()},
 	}
 }
 
@@ -288,22 +293,24 @@ const maxSilence = 6 * time.Second
 
 // states are what the rows pass through: pods change, and then in a pass services are moved first, then the
 // subsets, then the weight, unless the weight is first; then ReplicaSets are sized.
-func (k key) states(yield func(load)) {
-	last := k.trace.Start
-	yield(k.loadOf(last))
-	for _, r := range k.trace.Rows {
+// It is not sure that pods which a pass takes are gone before the next one has routed, if that follows at once.
+func (k key) states(yield func(l load, sure bool)) {
+	last, sure := k.trace.Start, true
+	yield(k.loadOf(last), sure)
+	for i, r := range k.trace.Rows {
 		mid := last
 		mid.Available = beforeSizing(last, r)
-		yield(k.loadOf(mid)) // pods come and go before the controller answers
+		yield(k.loadOf(mid), sure) // pods come and go before the controller answers
 		mid.Active = r.Active
 		mid.CanaryService, mid.StableService = r.CanaryService, r.StableService
 		if r.WeightFirst {
 			mid.Weight = r.Weight
-			yield(k.loadOf(mid))
+			yield(k.loadOf(mid), sure)
 		}
 		mid.Subsets = r.Subsets
-		yield(k.loadOf(mid))
-		yield(k.loadOf(r))
+		yield(k.loadOf(mid), sure)
+		sure = i+1 == len(k.trace.Rows) || k.trace.Rows[i+1].Move != rollouts.OwnWrite || maps.Equal(mid.Available, r.Available)
+		yield(k.loadOf(r), sure)
 		last = r
 	}
 }

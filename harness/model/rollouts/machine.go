@@ -303,7 +303,7 @@ func (m *Machine) record(p *pass, before World) {
 	row := m.row()
 	row.Move, m.woken = m.woken, ""
 	if row.Move == "" {
-		row.Move = "own write"
+		row.Move = OwnWrite
 	}
 	row.Pass = len(m.trace.Rows) + 1
 	row.SizeAtWeight = byVersion(before.Sets, ReplicaSet.size, m.trace.Final().Size)

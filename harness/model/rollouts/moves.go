@@ -153,10 +153,11 @@ func (p *Player) Make(mv Move) Stop {
 	last, before := p.Machine.row(), len(p.Machine.trace.Rows)
 	rest := p.Do(mv)
 	rows := p.Machine.trace.Rows
-	flips := false
+	// Pods that one pass takes may still be seen by the next.
+	flips, had := false, last.Available
 	for _, r := range rows[before:] {
-		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.Current && last.Available[r.Current] > 0
-		last = r
+		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.Current && had[r.Current]+last.Available[r.Current] > 0
+		had, last = last.Available, r
 	}
 	out := Stop{Flips: flips, Move: mv, Row: p.Machine.row(), Rows: len(rows), Restless: rows[len(rows)-1].HasEvent(EventSwitch)}
 	if out.Row.Err = rows[len(rows)-1].Err; !rest {

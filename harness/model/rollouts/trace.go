@@ -225,3 +225,6 @@ func (t Trace) String() string {
 	}
 	return b.String()
 }
+
+// OwnWrite is the Move of a pass that the one before has woken.
+const OwnWrite = "own write"
