@@ -12,7 +12,9 @@ import (
 // Until polls until ok: for what nothing announces.
 func Until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	for ctx := Context(t); !ok(); time.Sleep(5 * time.Millisecond) {
+	// Who has waited for long asks less often, and leaves the processor to what is awaited.
+	begin := time.Now()
+	for ctx := Context(t); !ok(); time.Sleep(5*time.Millisecond + min(time.Since(begin)/50, 45*time.Millisecond)) {
 		if ctx.Err() != nil {
 			t.Fatalf("%s: %v", what, context.Cause(ctx))
 		}

@@ -4,11 +4,13 @@ package cli_test
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"os/exec"
@@ -128,6 +130,9 @@ type shop struct {
 	kubeconfig string
 	trust      string
 	cache      string
+	// written is what the first audited bytes of the audit log have of its account.
+	written []string
+	audited int64
 }
 
 // newShop makes one, and returns when its first version is promoted.
@@ -302,12 +307,14 @@ func (s *shop) writes() []string {
 		s.t.Fatal(err)
 	}
 	defer f.Close()
-	var out []string
-	lines := bufio.NewReader(f)
+	lines := bufio.NewReader(io.NewSectionReader(f, s.audited, math.MaxInt32))
 	for {
 		line, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) { // the rest may be on its way
-			return out
+			return slices.Clone(s.written)
+		}
+		if s.audited += int64(len(line)); err == nil && !bytes.Contains(line, []byte(s.namespace+":reckon")) {
+			continue
 		}
 		var e struct {
 			Verb      string
@@ -322,7 +329,7 @@ func (s *shop) writes() []string {
 			if o.Subresource != "" {
 				resource += "/" + o.Subresource
 			}
-			out = append(out, fmt.Sprintf("%s %s %s/%s", e.Verb, resource, o.Namespace, o.Name))
+			s.written = append(s.written, fmt.Sprintf("%s %s %s/%s", e.Verb, resource, o.Namespace, o.Name))
 		}
 	}
 }

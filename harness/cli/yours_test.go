@@ -269,7 +269,12 @@ func killed(t *testing.T, th *theirs, after int) {
 	await.Until(t, fmt.Sprintf("write %d", after), func() bool { return len(s.writes()) >= after })
 	c.signal(syscall.SIGKILL)
 	c.ends()
-	s.left(p.Moves[after-1].Left, found)
+	// On a slow machine the drill may get further before the signal does, and its last write be under way.
+	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
+		after = min(len(s.writes()), len(p.Moves))
+		return isLeft(ro, p.Moves[after-1].Left, found)
+	})
+	t.Logf("killed after write %d", after)
 	want := before
 	const theirsNow = `[{"setWeight":40}]`
 	if after == 4 { // the steps are changed by then
@@ -299,20 +304,17 @@ func killed(t *testing.T, th *theirs, after int) {
 	}
 }
 
-// left wants the Rollout to come to rest so.
-func (s *shop) left(want staged.Rest, found string) {
-	s.t.Helper()
+// isLeft says whether the Rollout rests as a plan has announced.
+func isLeft(ro *v1alpha1.Rollout, want staged.Rest, found string) bool {
 	is := func(hash, named string) bool {
 		return hash == named || hash != found && strings.HasPrefix(named, "new ")
 	}
-	s.until(fmt.Sprintf("it is left as %+v", want), func(ro *v1alpha1.Rollout) bool {
-		weight := 100
-		if ro.Status.StableRS != ro.Status.CurrentPodHash && ro.Status.Canary.Weights != nil {
-			weight = int(ro.Status.Canary.Weights.Canary.Weight)
-		}
-		rest := ro.Status.Phase == v1alpha1.RolloutPhaseHealthy || ro.Status.Phase == v1alpha1.RolloutPhasePaused
-		return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Wanted) && weight == want.Weight && ro.Status.Abort == want.Aborted
-	})
+	weight := 100
+	if ro.Status.StableRS != ro.Status.CurrentPodHash && ro.Status.Canary.Weights != nil {
+		weight = int(ro.Status.Canary.Weights.Canary.Weight)
+	}
+	rest := ro.Status.Phase == v1alpha1.RolloutPhaseHealthy || ro.Status.Phase == v1alpha1.RolloutPhasePaused
+	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Wanted) && weight == want.Weight && ro.Status.Abort == want.Aborted
 }
 
 // wireCut: a drill that loses its cluster ends, says what is left, and clean does the rest.

@@ -2,11 +2,13 @@ package kubernetesupgrade
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
 	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/scenarios/population"
 )
@@ -104,7 +106,7 @@ func (p *Params) rest(ctx context.Context, st *stage.Stage) error {
 				now = max(now, o.RV)
 			}
 		}
-		if now != newest {
+		if now != newest || autoscalerDue(st) {
 			newest, since = now, st.Clock.Now()
 		}
 		if st.Clock.Since(since) >= p.Calm.Std() {
@@ -115,4 +117,16 @@ func (p *Params) rest(ctx context.Context, st *stage.Stage) error {
 		}
 	}
 	return fmt.Errorf("the fleet at rest: %w within %s", stage.ErrNotReached, limit)
+}
+
+// autoscalerDue says whether an autoscaler has yet to look for the first time, which it does a
+// sync period after it was made: then it brings its target within its bounds.
+func autoscalerDue(st *stage.Stage) bool {
+	for _, o := range st.Recorder.Objects(looked["HorizontalPodAutoscaler"], "") {
+		var v series.View
+		if json.Unmarshal(o.Body, &v) == nil && len(v.Status.Conditions) == 0 {
+			return true
+		}
+	}
+	return false
 }

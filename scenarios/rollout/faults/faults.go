@@ -46,10 +46,11 @@ type Wrong struct {
 // game is that of one release.
 func (r *Rollout) game() game[*state] {
 	return game[*state]{
-		begin: func() *state { return begin(r.Rules, r.Spec) },
-		form:  func(to []byte, s *state) []byte { return s.form(to) },
-		moves: func(s *state) []rollout.Move { return s.moves(r.Spec.Replicas) },
-		make:  r.make,
+		rollouts: 1,
+		begin:    func() *state { return begin(r.Rules, r.Spec) },
+		form:     func(to []byte, s *state) []byte { return s.form(to) },
+		moves:    func(s *state) []rollout.Move { return s.moves(r.Spec.Replicas) },
+		make:     r.make,
 	}
 }
 

@@ -12,9 +12,11 @@ import (
 
 // A game is what scripts are played on: a Rollout, or the same one on two releases.
 type game[S any] struct {
-	begin func() S
-	form  func(to []byte, state S) []byte
-	moves func(state S) []rollout.Move
+	// rollouts is how many a state has.
+	rollouts int
+	begin    func() S
+	form     func(to []byte, state S) []byte
+	moves    func(state S) []rollout.Move
 	// make makes a move. Faults that are known are left out.
 	make func(from S, move rollout.Move, known func(fault) bool) outcome[S]
 }
@@ -45,12 +47,12 @@ type kind struct{ what, by string }
 
 func (f fault) kind() kind { return kind{f.what, fmt.Sprint(f.by)} }
 
-// room is how many states a search goes on from at once: they stay below 1 GB.
+// room is how many Rollouts a search goes on from at once: they stay below 1 GB.
 const room = 200_000
 
 // search plays all scripts of up to so many moves, or for as long as the context lasts.
 func (g game[S]) search(ctx context.Context, moves int) search.Result[turn, kind] {
-	space := search.Space[S, turn, kind]{Room: room, Form: g.form, Next: func(from S, known func(kind) bool) []search.Step[S, turn, kind] {
+	space := search.Space[S, turn, kind]{Room: room / g.rollouts, Form: g.form, Next: func(from S, known func(kind) bool) []search.Step[S, turn, kind] {
 		var out []search.Step[S, turn, kind]
 		for _, move := range g.moves(from) {
 			played := g.make(from, move, func(f fault) bool { return known(f.kind()) })

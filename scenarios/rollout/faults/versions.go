@@ -58,8 +58,9 @@ func told() func(Fault) bool {
 // against is the game of two releases.
 func (r *Rollout) against(other *Rollout) game[pair] {
 	return game[pair]{
-		begin: func() pair { return pair{begin(r.Rules, r.Spec), begin(other.Rules, r.Spec)} },
-		form:  func(to []byte, p pair) []byte { return p.new.form(p.old.form(to)) },
+		rollouts: 2,
+		begin:    func() pair { return pair{begin(r.Rules, r.Spec), begin(other.Rules, r.Spec)} },
+		form:     func(to []byte, p pair) []byte { return p.new.form(p.old.form(to)) },
 		moves: func(p pair) []rollout.Move {
 			out := p.new.moves(r.Spec.Replicas)
 			for _, move := range p.old.moves(r.Spec.Replicas) {
