@@ -41,10 +41,13 @@ func TestAClusterOfSomebodys(t *testing.T) {
 		t.Run("refusals", func(t *testing.T) { t.Parallel(); refusals(t, th) })
 		t.Run("the lever", func(t *testing.T) { t.Parallel(); lever(t, th) })
 		t.Run("steps of others", func(t *testing.T) { t.Parallel(); others(t, th) })
-		t.Run("the wire is cut", func(t *testing.T) { t.Parallel(); wireCut(t, th) })
-		steps := []int{3, 4}
+		steps, cuts := []int{3, 4}, []int{3}
 		if tier.Wide() {
 			steps = []int{1, 2, 3, 4, 5, 6, 7, 8}
+			cuts = steps[:7] // the last write puts back what is left
+		}
+		for _, n := range cuts {
+			t.Run(fmt.Sprintf("the wire is cut after write %d", n), func(t *testing.T) { t.Parallel(); wireCut(t, th, n) })
 		}
 		for _, n := range steps {
 			t.Run(fmt.Sprintf("killed after write %d", n), func(t *testing.T) { t.Parallel(); killed(t, th, n) })
@@ -269,12 +272,7 @@ func killed(t *testing.T, th *theirs, after int) {
 	await.Until(t, fmt.Sprintf("write %d", after), func() bool { return len(s.writes()) >= after })
 	c.signal(syscall.SIGKILL)
 	c.ends()
-	// On a slow machine the drill may get further before the signal does, and its last write be under way.
-	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
-		after = min(len(s.writes()), len(p.Moves))
-		return isLeft(ro, p.Moves[after-1].Left, found)
-	})
-	t.Logf("killed after write %d", after)
+	after = s.left(p, found)
 	want := before
 	const theirsNow = `[{"setWeight":40}]`
 	if after == 4 { // the steps are changed by then
@@ -304,6 +302,18 @@ func killed(t *testing.T, th *theirs, after int) {
 	}
 }
 
+// left waits for the rest that the plan announces after the last write, and says which that was:
+// on a slow machine the drill may get further than a test meant it to.
+func (s *shop) left(p staged.Plan, found string) (writes int) {
+	s.t.Helper()
+	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
+		writes = min(len(s.writes()), len(p.Moves))
+		return isLeft(ro, p.Moves[writes-1].Left, found)
+	})
+	s.t.Logf("left after write %d", writes)
+	return writes
+}
+
 // isLeft says whether the Rollout rests as a plan has announced.
 func isLeft(ro *v1alpha1.Rollout, want staged.Rest, found string) bool {
 	is := func(hash, named string) bool {
@@ -318,17 +328,18 @@ func isLeft(ro *v1alpha1.Rollout, want staged.Rest, found string) bool {
 }
 
 // wireCut: a drill that loses its cluster ends, says what is left, and clean does the rest.
-func wireCut(t *testing.T, th *theirs) {
-	s := th.newShop(t, "cut", waiting)
+func wireCut(t *testing.T, th *theirs, after int) {
+	s := th.newShop(t, fmt.Sprintf("cut-%d", after), waiting)
 	w := newWire(t, th.admin.Host)
 	s.login(w.url())
-	s.trusted("template", "plan", "staged-rollback", "--rollout", "cut/checkout")
-	before := s.spec()
-	_, hash := s.planned("staged-rollback")
+	s.trusted("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
+	before, found := s.spec(), s.rollout().Status.StableRS
+	p, hash := s.planned("staged-rollback")
 	c := s.play("staged-rollback", hash)
-	c.await("3: roll back")
+	await.Until(t, fmt.Sprintf("write %d", after), func() bool { return len(s.writes()) >= after })
 	w.set(true)
 	c.exits(7)
+	s.left(p, found)
 	if !strings.Contains(c.errors(), "reckon clean --context stage") {
 		t.Error(c.errors())
 	}
