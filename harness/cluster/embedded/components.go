@@ -190,6 +190,9 @@ func (b blueprint) controllerManager() []string {
 		"--cluster-signing-key-file="+b.lay.key(certCA),
 		fmt.Sprintf("--kube-api-qps=%d", componentQPS),
 		fmt.Sprintf("--kube-api-burst=%d", 2*componentQPS),
+		// Simulated nodes do not fail. Where a slow machine takes a minute to replace the API
+		// server they would seem to, and no kubelet would make their pods ready again.
+		"--node-monitor-grace-period=24h",
 		"--"+hpaSyncPeriodFlag+"="+hpaSyncPeriod,
 	)
 }
