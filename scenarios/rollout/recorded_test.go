@@ -17,8 +17,8 @@ func TestARealRecordingPasses(t *testing.T) {
 	doctored.Pass(t, real)
 	// A pass that only scales leaves controllerPause: the promote before it still counts.
 	doctored.Pass(t, "testdata/real-v1.9.2-scaled-as-promoted")
-	// A canary is scaled to 0 under traffic, and the next pass is faster than the end of its pods.
-	doctored.Pass(t, "testdata/real-v1.8.3-routed-before-pods-end", "testdata/real-v1.9.2-routed-before-pods-end")
+	// A canary is scaled to 0 under traffic, and the next pass is faster than the status of its ReplicaSet.
+	doctored.Pass(t, "testdata/real-v1.8.3-routed-before-the-status", "testdata/real-v1.9.2-routed-before-the-status")
 }
 
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
