@@ -58,6 +58,9 @@ var signs = []struct {
 	{Log, regexp.MustCompile(`\bmsg(=|\\?"\s*:)`)},
 }
 
+// empty is a watch of a kind that the namespace has none of.
+func (f File) empty() bool { return len(bytes.TrimSpace(f.Text)) == 0 }
+
 // KindOf says what files are. All must be of one kind.
 func KindOf(files []File) (Kind, error) {
 	var out Kind
@@ -69,7 +72,7 @@ func KindOf(files []File) (Kind, error) {
 			}
 		}
 		switch {
-		case len(bytes.TrimSpace(f.Text)) == 0: // a watch of a kind that the namespace has none of
+		case f.empty():
 			continue
 		case kind == "":
 			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or Grafana's CSV with Time first", f.Name)
@@ -107,7 +110,7 @@ func Record(files []File, known Known, reckon string) (recording.Header, []byte,
 	if err != nil {
 		return recording.Header{}, nil, err
 	}
-	files = slices.DeleteFunc(slices.Clone(files), func(f File) bool { return len(bytes.TrimSpace(f.Text)) == 0 })
+	files = slices.DeleteFunc(slices.Clone(files), File.empty)
 	a, err := map[Kind]func([]File, Known) (account, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, known)
 	if err != nil {
 		return recording.Header{}, nil, err

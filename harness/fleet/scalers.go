@@ -18,6 +18,11 @@ type Scaler struct {
 	Target Reference
 }
 
+// Scales says whether the object is its target.
+func (s Scaler) Scales(o Object) bool {
+	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
+}
+
 // ScalerOf reads an autoscaler; false: the object is none. What is left out is as
 // the API says (autoscaling/v2, HorizontalPodAutoscalerSpec) and KEDA
 // (https://keda.sh/docs/latest/reference/scaledobject-spec/).

@@ -56,7 +56,7 @@ func inventory(f *fleet.Workloads) *Inventory {
 			spec := fleet.Mapping(o.Object, "spec")
 			strategy := fleet.Mapping(spec, "updateStrategy")
 			m.Replicas, m.Partition = number(spec["replicas"], 1), number(fleet.Mapping(strategy, "rollingUpdate")["partition"], 0)
-			m.Replicas = bounded(m, scalers)
+			m.Replicas = bounded(o, m.Replicas, scalers)
 			m.OnDelete = strategy["type"] == "OnDelete"
 		}
 		out.Members = append(out.Members, m)
@@ -66,13 +66,13 @@ func inventory(f *fleet.Workloads) *Inventory {
 
 // bounded are the replicas that its autoscaler leaves it: that enforces its bounds without any
 // metric, unless there are 0 (pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler).
-func bounded(m Member, scalers []fleet.Scaler) int {
+func bounded(o fleet.Object, replicas int, scalers []fleet.Scaler) int {
 	for _, s := range scalers {
-		if m.Replicas > 0 && s.Target.Kind == m.Kind && s.Target.Namespace == m.Namespace && s.Target.Name == m.Name {
-			return max(s.Least, min(s.Most, m.Replicas))
+		if replicas > 0 && s.Scales(o) {
+			return max(s.Least, min(s.Most, replicas))
 		}
 	}
-	return m.Replicas
+	return replicas
 }
 
 func number(value any, fallback int) int {

@@ -293,7 +293,7 @@ const maxSilence = 6 * time.Second
 
 // states are what the rows pass through: pods change, and then in a pass services are moved first, then the
 // subsets, then the weight, unless the weight is first; then ReplicaSets are sized.
-// It is not sure that pods which a pass takes are gone before the next one has routed, if that follows at once.
+// It is not sure that the status shows the end of pods which a pass takes before the next one has routed, if that follows at once.
 func (k key) states(yield func(l load, sure bool)) {
 	last, sure := k.trace.Start, true
 	yield(k.loadOf(last), sure)

@@ -327,7 +327,7 @@ func (m *Manifest) budgets(of map[string]string) error {
 func (m *Manifest) autoscaler() error {
 	for _, o := range m.objects {
 		s, is := fleet.ScalerOf(o)
-		if !is || s.Target.Kind != m.object.GetKind() || s.Target.Name != m.object.GetName() || s.Target.Namespace != m.object.GetNamespace() {
+		if !is || !s.Scales(m.object) {
 			continue
 		}
 		least, by := max(1, s.Least), o.GetKind()+" "+o.GetName()
