@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/model/share"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
-	"reckon.dev/reckon/scenarios/rollback"
 	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // Schema is the JSON schema of drill files, for editors:
@@ -67,17 +67,17 @@ func Schema() (*jsonschema.Schema, error) {
 func options() (*jsonschema.ForOptions, error) {
 	durations := &jsonschema.ForOptions{TypeSchemas: map[reflect.Type]*jsonschema.Schema{
 		reflect.TypeFor[scenario.Duration](): {Type: "string", Pattern: "^" + durationPattern + "$"},
-		reflect.TypeFor[rollback.Length](): {
+		reflect.TypeFor[subject.Length](): {
 			Types: []string{"integer", "string"}, Minimum: jsonschema.Ptr(0.0), Pattern: "^([0-9]+|" + durationPattern + ")$",
 		},
 		reflect.TypeFor[deployment.IntOrPercent](): numberOrPercentage(),
 		reflect.TypeFor[share.Share]():             numberOrPercentage(),
 		reflect.TypeFor[quota.Limit]():             cores(),
 	}}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[rollback.Passed]()) { // the CRD of Rollouts describes these
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[subject.Passed]()) { // the CRD of Rollouts describes these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
 	}
-	whole, err := jsonschema.ForType(reflect.TypeOf(rollback.Step{}.Shape()), durations)
+	whole, err := jsonschema.ForType(reflect.TypeOf(subject.Step{}.Shape()), durations)
 	if err != nil {
 		return nil, fmt.Errorf("schema of a canary step: %w", err)
 	}
@@ -89,10 +89,10 @@ func options() (*jsonschema.ForOptions, error) {
 	bound(scale["replicas"], "0", "")
 	step := &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "integer", Minimum: jsonschema.Ptr(0.0), Maximum: jsonschema.Ptr(100.0)},
-		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(rollback.PassedKinds(), "|") + `)$`},
+		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(subject.PassedKinds(), "|") + `)$`},
 		whole,
 	}}
-	durations.TypeSchemas[reflect.TypeFor[rollback.Step]()] = step
+	durations.TypeSchemas[reflect.TypeFor[subject.Step]()] = step
 	move, err := moveSchema(durations)
 	durations.TypeSchemas[reflect.TypeFor[rollout.Move]()] = move
 	return durations, err

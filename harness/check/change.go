@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/findings"
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/lines"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/subject"
 	"reckon.dev/reckon/scenarios/upgradenoop"
 )
 
@@ -126,7 +126,7 @@ func written(v any) string {
 	if err != nil {
 		return fmt.Sprint(v)
 	}
-	var steps rollback.Steps
+	var steps subject.Steps
 	if _, list := v.([]any); list && json.Unmarshal(raw, &steps) == nil {
 		return steps.String()
 	}

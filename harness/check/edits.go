@@ -9,7 +9,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/findings"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // edited is a specimen after an edit.
@@ -141,7 +141,7 @@ func short(steps []v1alpha1.CanaryStep) string {
 	if err != nil {
 		panic(err) // was read from JSON
 	}
-	var out rollback.Steps
+	var out subject.Steps
 	if json.Unmarshal(raw, &out) != nil {
 		return string(raw)
 	}

@@ -22,9 +22,10 @@ import (
 	"reckon.dev/reckon/harness/component/argorollouts"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/harness/tier"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // drillNamespace is where a run that has a cluster of its own has its workload.
@@ -53,7 +54,7 @@ func scaleUp(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	_, err = client.Resource(v1alpha1.RolloutGVR).Namespace(drillNamespace).
-		Patch(ctx, rollback.Name, types.MergePatchType, []byte(`{"spec":{"replicas":3}}`), metav1.PatchOptions{})
+		Patch(ctx, moves.Name, types.MergePatchType, []byte(`{"spec":{"replicas":3}}`), metav1.PatchOptions{})
 	return err
 }
 
@@ -64,7 +65,7 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	pods := kube.CoreV1().Pods(drillNamespace)
-	list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: stage.VersionLabel + "=" + rollback.Old})
+	list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: stage.VersionLabel + "=" + moves.V1})
 	if err != nil || len(list.Items) == 0 {
 		return fmt.Errorf("%d pods of v1: %w", len(list.Items), err)
 	}
@@ -85,7 +86,7 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 				}
 				t.Parallel()
 				r := newRig(t, "quiet="+quiet.String())
-				r.Disturb = []engine.Disturbance{{Name: "freeze " + part, Step: rollback.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
+				r.Disturb = []engine.Disturbance{{Name: "freeze " + part, Step: moves.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
 				v := r.judged().Run.Verdict
 				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.Held {
 					t.Errorf("%s, and the claim is %s: %s", v.Outcome, claim.Status, claim.Observed)
@@ -98,7 +99,7 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.Disturb = []engine.Disturbance{{Name: "freeze", Step: rollback.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
+	r.Disturb = []engine.Disturbance{{Name: "freeze", Step: moves.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
 		return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
 	}}}
 	v := r.judged().Run.Verdict
@@ -111,7 +112,7 @@ func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
 func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
-	r.Disturb = []engine.Disturbance{{Name: "hesitate", Step: rollback.StepRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
+	r.Disturb = []engine.Disturbance{{Name: "hesitate", Step: rollouts.LegRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
 		if err := awaitSize(ctx, c, 2); err != nil {
 			return err
 		}
@@ -133,7 +134,7 @@ func awaitSize(ctx context.Context, c cluster.Cluster, size int32) error {
 	defer changes.Stop()
 	for change := range changes.ResultChan() {
 		set, ok := change.Object.(*appsv1.ReplicaSet)
-		if ok && set.Spec.Template.Labels[stage.VersionLabel] == rollback.Old && *set.Spec.Replicas == size {
+		if ok && set.Spec.Template.Labels[stage.VersionLabel] == moves.V1 && *set.Spec.Replicas == size {
 			return nil
 		}
 	}

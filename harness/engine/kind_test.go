@@ -23,11 +23,11 @@ import (
 	"reckon.dev/reckon/harness/component/istio"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/harness/toolchain"
-	"reckon.dev/reckon/scenarios/rollback"
 )
 
 // kindRig is an engine on real clusters.
@@ -146,7 +146,7 @@ func sameClaim(a, b judge.ClaimResult) bool {
 // namespace, or where the namespace is not known before, everywhere.
 func (r *kindRig) disturb(name, namespace, selector string) {
 	r.Disturb = []engine.Disturbance{{
-		Name: name, Step: rollback.StepRollback, Shared: true,
+		Name: name, Step: rollouts.LegRollback, Shared: true,
 		Do: func(ctx context.Context, c cluster.Cluster) error { return deletePods(ctx, c, namespace, selector) },
 	}}
 }
@@ -203,7 +203,7 @@ func interrupted(t *testing.T, r *kindRig) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("ctrl-c")
 	r.Progress = func(p engine.Progress) {
-		if p.Text == rollback.StepUpgrade {
+		if p.Text == rollouts.LegUpgrade {
 			time.AfterFunc(time.Second, func() { cancel(why) })
 		}
 	}

@@ -17,11 +17,12 @@ import (
 	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // One good run, and everything that can be asked of its recording.
@@ -55,7 +56,7 @@ func wantPass(t *testing.T, out *engine.Outcome) {
 
 func wantGuardBroken(t *testing.T, out *engine.Outcome) {
 	for _, g := range out.Run.Verdict.Guards {
-		if g.ID != rollback.Overload {
+		if g.ID != moves.Overload {
 			continue
 		}
 		if g.Status != judge.Broken || g.Worst == nil || g.Expected == nil || *g.Worst != *g.Expected {
@@ -133,7 +134,7 @@ func wantFacts(t *testing.T, all []recording.Fact) {
 			t.Errorf("no fact %q among %v", want, seen)
 		}
 	}
-	for _, step := range []string{rollback.StepDeploy, rollback.StepUpgrade, rollback.StepOldGone, rollback.StepRollback, rollback.StepRamp, rollback.StepSettle, rollback.StepQuiet} {
+	for _, step := range []string{rollouts.LegDeploy, rollouts.LegUpgrade, rollouts.LegOldGone, rollouts.LegRollback, rollouts.LegRamp, rollouts.LegSettle, moves.StepQuiet} {
 		if seen["begin "+step] != 1 || seen["end "+step] != 1 {
 			t.Errorf("step %q: begun %d times, ended %d times", step, seen["begin "+step], seen["end "+step])
 		}
@@ -160,7 +161,7 @@ func wantHeader(t *testing.T, h recording.Header) {
 
 // doctored judges recordings that lack or have what the good one has or lacks.
 func doctored(t *testing.T, out *engine.Outcome, h recording.Header, all []recording.Fact, end int64) {
-	ramp := windowOf(t, out.Run.Set, rollback.StepRamp)
+	ramp := windowOf(t, out.Run.Set, rollouts.LegRamp)
 	gap := func(resource string, lossless bool) recording.Fact {
 		return recording.Fact{T: int64(ramp.To), Gap: &recording.Gap{
 			Resource: resource, FromNS: int64(ramp.From), ToNS: int64(ramp.To), Lossless: lossless, Reason: "cut by a test"}}
@@ -303,9 +304,9 @@ func TestRunWhosePartDies(t *testing.T) {
 		name, process, step string
 		reasons             []string
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollback.StepRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}},
-		{"etcd during the first deployment", "etcd", rollback.StepDeploy, []string{"cluster", "etcd", "signal: killed"}},
-		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollback.StepUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}},
+		{"the controller during the ramp", "argo-rollouts", rollouts.LegRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}},
+		{"etcd during the first deployment", "etcd", rollouts.LegDeploy, []string{"cluster", "etcd", "signal: killed"}},
+		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.LegUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -333,7 +334,7 @@ func TestRunWhosePartDies(t *testing.T) {
 func TestRunWithAPIServerRestart(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
-	restart := engine.Disturbance{Name: "restart the API server", Step: rollback.StepRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
+	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.LegRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
 		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
 	}}
 	r.Disturb = []engine.Disturbance{restart}
@@ -375,7 +376,7 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 func TestRunThatIsAborted(t *testing.T) {
 	t.Parallel()
 	stopped := errors.New("stopped by a test")
-	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollback.StepDeploy} {
+	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.LegDeploy} {
 		t.Run("at "+at, func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t)

@@ -19,15 +19,15 @@ import (
 	recorder "reckon.dev/reckon/harness/record"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
 )
 
 // resources are those that tell of a Rollout, by kind.
 var resources = map[string]string{
-	"Rollout": rollback.Rollouts, "ReplicaSet": rollback.ReplicaSets, "Service": rollback.Services, "VirtualService": rollback.VirtualServices,
-	"DestinationRule": rollback.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": "analysisruns.argoproj.io",
+	"Rollout": moves.Rollouts, "ReplicaSet": moves.ReplicaSets, "Service": moves.Services, "VirtualService": moves.VirtualServices,
+	"DestinationRule": moves.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": "analysisruns.argoproj.io",
 }
 
 // readWatch tells what `reckon watch` would have.
@@ -42,11 +42,11 @@ func readWatch(files []File, known Known) (account, error) {
 	}
 	var rollouts []string
 	for _, o := range states {
-		if delete(unseen, o.Resource); o.Resource == rollback.Rollouts {
+		if delete(unseen, o.Resource); o.Resource == moves.Rollouts {
 			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
 		}
 	}
-	if why := cmp.Or(unseen[rollback.Rollouts], unseen[rollback.ReplicaSets]); why != "" {
+	if why := cmp.Or(unseen[moves.Rollouts], unseen[moves.ReplicaSets]); why != "" {
 		return account{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
 	}
 	if known.Version == "" {
@@ -82,11 +82,11 @@ func readWatch(files []File, known Known) (account, error) {
 func routesEndEarly(states []recording.Object, rollout string) bool {
 	var weights []int32
 	for _, o := range slices.Backward(states) {
-		if o.Resource == rollback.VirtualServices {
+		if o.Resource == moves.VirtualServices {
 			return len(slices.Compact(weights)) > 2
 		}
 		var ro v1alpha1.Rollout
-		if o.Resource != rollback.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
+		if o.Resource != moves.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
 			continue
 		}
 		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil && c.TrafficRouting.Istio != nil {
@@ -172,7 +172,7 @@ func timed(states []recording.Object, rollout string) (all facts, base time.Time
 			}
 		}
 		times[i] = latest
-		if o.Resource == rollback.Rollouts && o.Namespace+"/"+o.Name == rollout {
+		if o.Resource == moves.Rollouts && o.Namespace+"/"+o.Name == rollout {
 			if met++; met == 1 {
 				states[i].Change = recording.Listed
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/trust"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 )
 
@@ -35,7 +35,7 @@ type reach struct {
 
 // reachOf says what a move writes. The error is for moves that only a cluster of ours can have.
 func reachOf(m rollout.Move) (reach, error) {
-	spec := func(field []string) (reach, error) { return reach{trust.Template, rollback.Rollouts, field}, nil }
+	spec := func(field []string) (reach, error) { return reach{trust.Template, moves.Rollouts, field}, nil }
 	switch {
 	case m.Lose != nil || m.Regain != nil:
 		return reach{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
@@ -46,7 +46,7 @@ func reachOf(m rollout.Move) (reach, error) {
 	case m.By != "" || m.Until != nil || m.Wait != nil:
 		return reach{tier: trust.Watch}, nil
 	case slices.Contains(statusWords, m.Word):
-		return reach{tier: trust.Status, resource: rollback.Rollouts + "/status"}, nil
+		return reach{tier: trust.Status, resource: moves.Rollouts + "/status"}, nil
 	case m.Word == rollout.Update, m.Word == rollout.RollBack:
 		return spec(templateField)
 	case m.Steps != nil, m.Word == rollout.DropWeight:
@@ -64,7 +64,7 @@ var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
 // only passes stay as they are.
 func stepsAfter(m rollout.Move, now []any) ([]any, error) {
 	if m.Steps != nil {
-		raw, err := json.Marshal(m.Steps.API())
+		raw, err := json.Marshal(moves.StepsOf(m.Steps.Model()))
 		if err != nil {
 			return nil, err
 		}

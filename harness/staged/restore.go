@@ -15,9 +15,9 @@ import (
 
 	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/trust"
-	"reckon.dev/reckon/scenarios/rollback"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // backLimit bounds the way back: what is not done by then, clean does.
@@ -139,7 +139,7 @@ func rank(f Field) int {
 func moveOf(p *rollout.Params, j *Journal, f Field) rollout.Move {
 	switch {
 	case slices.Equal(f.Path, stepsField):
-		steps := rollback.Steps{}
+		steps := subject.Steps{}
 		_ = json.Unmarshal(f.Found, &steps) // they were read when the drill began
 		return rollout.Move{Details: rollout.Details{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):

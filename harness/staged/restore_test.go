@@ -8,7 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/witness"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/seen"
 )
 
@@ -29,13 +29,13 @@ func stands(t *testing.T, stable string, index, weight int) *seen.Standing {
 		return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"},"spec":{"selector":{"rollouts-pod-template-hash":%q}}}`, name, hash)
 	}
 	pods := map[bool]int{true: 0, false: 10}
-	put(1, rollback.ReplicaSets, "a", set("a", 1, pods[stable == "b"]))
-	put(2, rollback.ReplicaSets, "b", set("b", 2, 10))
-	put(3, rollback.Services, "canary", service("canary", "b"))
-	put(4, rollback.Services, "stable", service("stable", stable))
-	put(5, rollback.VirtualServices, "checkout", fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
+	put(1, moves.ReplicaSets, "a", set("a", 1, pods[stable == "b"]))
+	put(2, moves.ReplicaSets, "b", set("b", 2, 10))
+	put(3, moves.Services, "canary", service("canary", "b"))
+	put(4, moves.Services, "stable", service("stable", stable))
+	put(5, moves.VirtualServices, "checkout", fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
 		{"destination":{"host":"stable"},"weight":%d},{"destination":{"host":"canary"},"weight":%d}]}]}}`, 100-weight, weight))
-	put(6, rollback.Rollouts, "checkout", fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
+	put(6, moves.Rollouts, "checkout", fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
 		"spec":{"replicas":10,"rollbackWindow":{"revisions":3},"selector":{"matchLabels":{"app":"x"}},"template":{"metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"name":"app","image":"i"}]}},
 		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
 		"status":{"observedGeneration":"3","stableRS":%q,"currentPodHash":"b","currentStepIndex":%d,"phase":"Healthy","canary":{"weights":{"canary":{"weight":%d,"podTemplateHash":"b"},"stable":{"weight":%d,"podTemplateHash":%[1]q}}}}}`,

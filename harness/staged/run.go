@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/trust"
 	"reckon.dev/reckon/harness/witness"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
 )
@@ -222,7 +222,7 @@ func (w *warden) matches(a seen.Act) bool {
 // lever ends the drill as soon as somebody pulls it.
 func (d *Drill) lever(ctx context.Context, fail context.CancelCauseFunc, tape *witness.Tape) {
 	var why string
-	_, err := tape.Wait(ctx, rollback.Rollouts, d.Namespace, func(s record.State) bool {
+	_, err := tape.Wait(ctx, moves.Rollouts, d.Namespace, func(s record.State) bool {
 		var v struct {
 			Metadata struct{ Annotations map[string]string }
 		}

@@ -26,7 +26,7 @@ import (
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/trust"
 	"reckon.dev/reckon/harness/witness"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
 )
@@ -156,7 +156,7 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 		return nil, err
 	}
 	number := func(u unstructured.Unstructured) int {
-		n, _ := strconv.Atoi(u.GetAnnotations()[rollback.RevisionAnnotation]) // 0 is before all others
+		n, _ := strconv.Atoi(u.GetAnnotations()[moves.RevisionAnnotation]) // 0 is before all others
 		return n
 	}
 	sets := slices.DeleteFunc(list.Items, func(u unstructured.Unstructured) bool {

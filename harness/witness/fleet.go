@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/record"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/seen"
 	"reckon.dev/reckon/scenarios/upgradenoop"
 )
@@ -69,7 +69,7 @@ func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err 
 // standing are the Rollouts that there are.
 func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
-	for _, s := range t.Objects(rollback.Rollouts, namespace) {
+	for _, s := range t.Objects(moves.Rollouts, namespace) {
 		o := &unstructured.Unstructured{}
 		if err := json.Unmarshal(s.Body, &o.Object); err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
 )
@@ -178,11 +178,11 @@ func (r Run) await(ctx context.Context, t *Tape, live *seen.Live) error {
 
 // There is an error for a Rollout that there is not.
 func (s Site) There(t *Tape, name string) error {
-	if _, there := t.Latest(rollback.Rollouts, s.Namespace, name); there {
+	if _, there := t.Latest(moves.Rollouts, s.Namespace, name); there {
 		return nil
 	}
 	var names []string
-	for _, s := range t.Objects(rollback.Rollouts, s.Namespace) {
+	for _, s := range t.Objects(moves.Rollouts, s.Namespace) {
 		names = append(names, s.Name)
 	}
 	there := "there is none"

@@ -4,54 +4,59 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Plan is the moves of the course.
-func (p *Params) Plan() moves.Plan {
-	out := moves.Plan{Spec: p.spec(), SetUp: moves.First(p.Replicas), Versions: []string{moves.V1, moves.V2}, Quiet: p.Quiet.Std()}
-	gone := []rollouts.Move{moves.Elapse(p.ScaleDownDelay)}
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	var setUp, drill moves.List
+	gone := moves.List{rollouts.Elapse(p.ScaleDownDelay)}
 	switch p.Course {
 	case Update:
-		out.Drill = slices.Concat(p.update(moves.V2), gone)
+		drill = slices.Concat(p.update(moves.V2), gone)
 	case Abort:
-		out.Drill = append(p.previewed(moves.V2), moves.Do(rollouts.ActAbort))
+		drill = append(p.previewed(moves.V2), rollouts.Do(rollouts.ActAbort))
 		if p.AbortScaleDownDelay > 0 {
-			out.Drill = append(out.Drill, moves.Elapse(p.AbortScaleDownDelay))
+			drill = append(drill, rollouts.Elapse(p.AbortScaleDownDelay))
 		}
 	case Retry:
-		out.Drill = append(p.previewed(moves.V2), moves.Do(rollouts.ActAbort), moves.Do(rollouts.ActRetry))
-		out.Drill = slices.Concat(out.Drill, p.approved(moves.V2), gone)
+		drill = append(p.previewed(moves.V2), rollouts.Do(rollouts.ActAbort), rollouts.Do(rollouts.ActRetry))
+		drill = slices.Concat(drill, p.approved(moves.V2), gone)
 	case Superseded, SupersededApproved:
-		out.Versions = append(out.Versions, moves.V3)
-		out.Drill = p.previewed(moves.V2)
+		drill = p.previewed(moves.V2)
 		if p.Course == SupersededApproved {
-			out.Drill = append(out.Drill, moves.Do(rollouts.ActPromote))
+			drill = append(drill, rollouts.Do(rollouts.ActPromote))
 		}
-		out.Drill = slices.Concat(out.Drill, p.update(moves.V3), gone)
+		drill = slices.Concat(drill, p.update(moves.V3), gone)
 	case Rollback:
-		out.SetUp = slices.Concat(out.SetUp, p.update(moves.V2), gone, []rollouts.Move{moves.Ready(moves.V1, 0)})
-		out.Drill = p.update(moves.V1)
+		setUp = slices.Concat(p.update(moves.V2), gone, moves.List{rollouts.Ready(moves.V1, 0)})
+		drill = p.update(moves.V1)
 		if p.PromoteFull {
-			out.Drill = append(out.Drill, moves.Do(rollouts.ActPromoteFull))
+			drill = append(drill, rollouts.Do(rollouts.ActPromoteFull))
 		}
-		out.Drill = slices.Concat(out.Drill, gone)
+		drill = slices.Concat(drill, gone)
 	case RollbackEarly:
-		out.SetUp = slices.Concat(out.SetUp, p.update(moves.V2))
+		setUp = p.update(moves.V2)
 		if p.MissingPods > 0 {
-			out.Drill = []rollouts.Move{moves.Ready(moves.V1, p.Replicas-p.MissingPods)}
+			drill = moves.List{rollouts.Ready(moves.V1, p.Replicas-p.MissingPods)}
 		}
-		out.Drill = append(out.Drill, moves.Deploy(moves.V1), moves.Ready(moves.V1, p.Replicas))
-		out.Drill = slices.Concat(out.Drill, p.approval(), gone)
+		drill = append(drill, rollouts.Deploy(moves.V1), rollouts.Ready(moves.V1, p.Replicas))
+		drill = slices.Concat(drill, p.approval(), gone)
 	case ForwardAgain:
-		out.SetUp = slices.Concat(out.SetUp, p.update(moves.V2), []rollouts.Move{moves.Deploy(moves.V1)})
-		out.Drill = slices.Concat([]rollouts.Move{moves.Deploy(moves.V2)}, p.approval(), gone)
+		setUp = slices.Concat(p.update(moves.V2), moves.List{rollouts.Deploy(moves.V1)})
+		drill = slices.Concat(moves.List{rollouts.Deploy(moves.V2)}, p.approval(), gone)
 	case Scaled:
 		more := p.Replicas + 2
-		out.Drill = append(p.previewed(moves.V2), rollouts.Move{Act: rollouts.ActReplicas, Count: more}, moves.Ready(moves.V1, more))
-		out.Drill = slices.Concat(out.Drill, p.approval(), moves.OneByOne(moves.V2, p.stage(), more), gone)
+		drill = append(p.previewed(moves.V2), rollouts.Scale(more), rollouts.Ready(moves.V1, more))
+		drill = slices.Concat(drill, p.approval(), moves.OneByOne(moves.V2, p.stage(), more), gone)
 	}
-	return out
+	plan := moves.Listed(on, p.spec(), p.Quiet, setUp, drill)
+	// Old ReplicaSets must be kept for the course to be what it says: two seconds for each move.
+	if least := 2 * len(drill); p.ScaleDownDelay < least && slices.Contains([]string{Superseded, SupersededApproved, RollbackEarly, ForwardAgain}, p.Course) {
+		plan.Refused = scenario.Refuse("scaleDownDelaySeconds", "%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Course, least)
+	}
+	return plan
 }
 
 // stage is how many pods a preview has.
@@ -63,29 +68,29 @@ func (p *Params) stage() int {
 }
 
 // previewed deploys a version and lets the pods of its preview become ready.
-func (p *Params) previewed(version string) []rollouts.Move {
-	return append([]rollouts.Move{moves.Deploy(version)}, moves.OneByOne(version, 0, p.stage())...)
+func (p *Params) previewed(version string) moves.List {
+	return append(moves.List{rollouts.Deploy(version)}, moves.OneByOne(version, 0, p.stage())...)
 }
 
 // approval is what ends the wait of an update.
-func (p *Params) approval() []rollouts.Move {
+func (p *Params) approval() moves.List {
 	switch {
 	case p.Approval == ByHand:
-		return []rollouts.Move{moves.Do(rollouts.ActPromote)}
+		return moves.List{rollouts.Do(rollouts.ActPromote)}
 	case p.Approval == Seconds && p.PromoteEarly:
-		return []rollouts.Move{moves.Do(rollouts.ActPromote), moves.Elapse(p.AutoPromotionSeconds)}
+		return moves.List{rollouts.Do(rollouts.ActPromote), rollouts.Elapse(p.AutoPromotionSeconds)}
 	case p.Approval == Seconds:
-		return []rollouts.Move{moves.Elapse(p.AutoPromotionSeconds)}
+		return moves.List{rollouts.Elapse(p.AutoPromotionSeconds)}
 	}
 	return nil
 }
 
 // approved ends the wait and lets the other pods become ready.
-func (p *Params) approved(version string) []rollouts.Move {
+func (p *Params) approved(version string) moves.List {
 	return slices.Concat(p.approval(), moves.OneByOne(version, p.stage(), p.Replicas))
 }
 
 // update is the whole of an update.
-func (p *Params) update(version string) []rollouts.Move {
+func (p *Params) update(version string) moves.List {
 	return slices.Concat(p.previewed(version), p.approved(version))
 }

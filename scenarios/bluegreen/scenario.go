@@ -52,10 +52,6 @@ const (
 // Scenario is blue-green.
 type Scenario struct{ moves.Base }
 
-var _ scenario.Scenario = Scenario{}
-
-var _ moves.Drill = (*Params)(nil)
-
 func (Scenario) Name() string { return "blue-green" }
 
 func (Scenario) Summary() string {
@@ -75,11 +71,7 @@ func (Scenario) Defaults() any {
 }
 
 // Check refuses courses that their parameters leave without a meaning.
-func (Scenario) Check(params any, versions map[string]string) error {
-	p := params.(*Params)
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
-	}
+func (p *Params) Check(moves.Setting) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
 		return scenario.Refuse("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
@@ -96,25 +88,11 @@ func (Scenario) Check(params any, versions map[string]string) error {
 	case p.Course == Retry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < leastAbortDelay:
 		return scenario.Refuse("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d", p.AbortScaleDownDelay, leastAbortDelay)
 	}
-	plan := p.Plan()
-	if least := p.leastDelay(plan); p.ScaleDownDelay < least {
-		return scenario.Refuse("scaleDownDelaySeconds", "%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Course, least)
-	}
-	return plan.Check(versions[scenario.ArgoRollouts], p.Quiet)
+	return nil
 }
 
 // leastAbortDelay is enough for a retry to come in time, in seconds.
 const leastAbortDelay = 6
-
-// leastDelay is how long old ReplicaSets must be kept for the course to be what it says,
-// in seconds: two for each move that is made meanwhile.
-func (p *Params) leastDelay(plan moves.Plan) int {
-	switch p.Course {
-	case Superseded, SupersededApproved, RollbackEarly, ForwardAgain:
-		return 2 * len(plan.Drill)
-	}
-	return 1
-}
 
 // spec is the Rollout as the model knows it.
 func (p *Params) spec() rollouts.Spec {

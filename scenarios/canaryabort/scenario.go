@@ -3,11 +3,14 @@
 package canaryabort
 
 import (
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"fmt"
+	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/scenarios/canary"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Params are the scenario's parameters.
@@ -30,10 +33,6 @@ const (
 // Scenario is canary-abort.
 type Scenario struct{ canary.Base }
 
-var _ scenario.Scenario = Scenario{}
-
-var _ canary.Drill = (*Params)(nil)
-
 func (Scenario) Name() string { return "canary-abort" }
 
 func (Scenario) Summary() string {
@@ -47,109 +46,79 @@ func (Scenario) Defaults() any {
 // leastAtOnce: a retry comes a second or two after the abort, and must come inside the delay.
 const leastAtOnce = 10
 
-// Check also refuses what leaves nothing to abort.
-func (Scenario) Check(params any, versions map[string]string) error {
-	p := params.(*Params)
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
-	}
-	if err := p.Params.Check(); err != nil {
-		return err
-	}
-	if p.Replicas < 1 {
-		return scenario.Refuse("replicas", "expected at least 1: without pods there is nothing to abort")
-	}
-	if p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < leastAtOnce {
-		return scenario.Refuse("abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, leastAtOnce)
-	}
-	if p.Again && p.Retry == RetryNone {
-		return scenario.Refuse("again", "wants a retry, expected retry: at-once or after")
-	}
-	rules, _ := rollouts.RulesFor(versions[scenario.ArgoRollouts])
-	course := canary.NewCourse(rules, p.spec())
-	course.Update()
-	at := course.Trace().Final()
-	switch {
-	case at.Stable == at.Current:
-		return scenario.Refuse("steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
-	case at.Available[canary.New] < at.Size[canary.New] || !at.Paused:
-		return scenario.Refuse("steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause", p.Steps, p.Replicas, versions[scenario.ArgoRollouts])
-	case p.StableMissing > at.Available[canary.Old]:
-		return scenario.Refuse("stableMissing", "%d is more than the %d pods that v1 has when the abort comes", p.StableMissing, at.Available[canary.Old])
-	case p.CanaryMissing > at.Available[canary.New]:
-		return scenario.Refuse("canaryMissing", "%d is more than the %d pods that v2 has when the abort comes", p.CanaryMissing, at.Available[canary.New])
-	}
-	return nil
-}
+// An abort is the titles of the legs of one: the command, v1 that becomes whole, and the delay.
+type abort struct{ command, whole, delay string }
 
-func (p *Params) spec() rollouts.Spec {
-	spec := p.Model()
-	if p.AbortDelay >= 0 {
-		spec.AbortScaleDownDelaySeconds = &p.AbortDelay
-	}
-	return spec
-}
-
-// Rollout is the one under drill.
-func (p *Params) Rollout() canary.Rollout {
-	return canary.Rollout{Params: p.Params, Spec: p.spec(), Shape: func(spec *v1alpha1.RolloutSpec) {
-		if p.AbortDelay >= 0 {
-			spec.Strategy.Canary.AbortScaleDownDelaySeconds = new(int32(p.AbortDelay))
-		}
-	}}
-}
-
-// Steps of the course, which claims name as windows.
-const (
-	stepLoseV1  = "v1 loses pods"
-	stepLoseV2  = "v2 loses pods"
-	stepAbort   = "abort"
-	stepRetry   = "retry"
-	stepBackV1  = "v1 becomes ready again"
-	stepBackV2  = "v2 becomes ready again"
-	stepDelay   = "abort delay"
-	stepAgain   = "abort again"
-	stepFollow  = "v1 becomes ready after the retry"
-	stepRegrow  = "v2 becomes ready once more"
-	stepReagain = "v1 becomes ready once more"
-	stepDelayed = "abort delay again"
+var (
+	first  = abort{"abort", "v1 becomes ready again", "abort delay"}
+	second = abort{"abort again", "v1 becomes ready once more", "abort delay again"}
 )
 
-// Course plays the parameters on the rules.
-func (p *Params) Course(rules rollouts.Rules) *canary.Course {
-	c := canary.NewCourse(rules, p.spec())
-	c.Update()
-	if p.StableMissing > 0 {
-		c.Lose(stepLoseV1, canary.Old, p.StableMissing)
-	}
-	if p.CanaryMissing > 0 {
-		c.Lose(stepLoseV2, canary.New, p.CanaryMissing)
-	}
-	c.Command(stepAbort, rollouts.TurnAbort)
+// Plan lets missing pods come back after each command, v1's first, and the abort's delay pass.
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	c := p.paused(on)
+	c.Turn(first.command, rollouts.Do(rollouts.ActAbort))
 	if p.Retry == RetryAtOnce {
-		c.Command(stepRetry, rollouts.TurnRetry)
+		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
 	}
-	p.settle(c, stepBackV1, stepBackV2, stepDelay)
+	c.Heal(first.whole, moves.V1)
+	c.Heal("v2 becomes ready again", moves.V2)
+	c.Wait(first.delay)
 	if p.Retry == RetryAfter {
-		c.Command(stepRetry, rollouts.TurnRetry)
-		p.settle(c, stepFollow, stepRegrow, "")
+		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
+		c.Heal("v1 becomes ready after the retry", moves.V1)
+		c.Heal("v2 becomes ready once more", moves.V2)
 	}
 	if p.Again {
-		c.Command(stepAgain, rollouts.TurnAbort)
-		p.settle(c, stepReagain, "", stepDelayed)
+		c.Turn(second.command, rollouts.Do(rollouts.ActAbort))
+		c.Heal(second.whole, moves.V1)
+		c.Wait(second.delay)
 	}
+	return p.Planned(c, ask, on.Version)
+}
+
+// paused is the update when the abort comes. It refuses what leaves nothing to abort.
+func (p *Params) paused(on moves.Setting) *canary.Course {
+	c := canary.NewCourse(on.Rules, p.Model(p.AbortDelay))
+	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
+	c.RefuseIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < leastAtOnce, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, leastAtOnce)
+	c.RefuseIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
+	c.Update()
+	c.RefuseIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
+	c.RefuseIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause", p.Steps, p.Replicas, on.Version)
+	lose := func(field, version string, pods int) {
+		if has := c.Set(version).Available; pods > 0 {
+			c.RefuseIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
+			c.Turn(version+" loses pods", rollouts.Ready(version, max(0, has-pods)))
+		}
+	}
+	lose("stableMissing", moves.V1, p.StableMissing)
+	lose("canaryMissing", moves.V2, p.CanaryMissing)
 	return c
 }
 
-// settle lets missing pods come back, v1's first, and the abort's delay pass.
-func (p *Params) settle(c *canary.Course, v1, v2, delay string) {
-	if v1 != "" && c.Machine.Missing(canary.Old) {
-		c.Grow(v1, canary.Old)
-	}
-	if v2 != "" && c.Machine.Missing(canary.New) {
-		c.Grow(v2, canary.New)
-	}
-	if delay != "" {
-		c.Delay(delay)
+// late is how much later than its deadline a canary may go: the retry limiter.
+const late = 10 * time.Second
+
+// ask: whether the abort lasts, who is told, and how long the canary is kept, from when it gets
+// nothing and v1 is whole. The deadline is an annotation in whole seconds, so it may come a
+// second early.
+func ask(p *moves.Plan, out *judge.Prediction) {
+	out.Claims = append(out.Claims, p.Aborts("abort-status"), p.Told("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
+	for _, a := range []abort{first, second} {
+		leg, ok := p.Leg(a.delay)
+		if !ok || leg.Start.Size[moves.V2] == 0 || leg.Final().Size[moves.V2] > 0 {
+			continue
+		}
+		wait := time.Duration(leg.Move().Count) * time.Second
+		kept := judge.Within{
+			From: moves.Is(moves.Weight, judge.Equal, 0), To: moves.Is(moves.Size(moves.V2), judge.Equal, 0),
+			Min: wait - time.Second, Max: wait + late, Window: series.Window{From: a.command, To: a.delay},
+		}
+		if _, ok := p.Leg(a.whole); ok {
+			kept.From, kept.Window.From = moves.Is(moves.Available(moves.V1), judge.GreaterEqual, p.Spec.Replicas), a.whole
+		}
+		out.Claims = append(out.Claims, p.Claim(canary.Slug(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+			rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
 	}
 }

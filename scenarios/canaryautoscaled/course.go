@@ -2,11 +2,13 @@ package canaryautoscaled
 
 import (
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/model/autoscaler"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/autoscaled"
 	"reckon.dev/reckon/scenarios/canary"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // stepLoad is the step in which the load changes and the autoscaler answers.
@@ -26,38 +28,33 @@ type course struct {
 	*canary.Course
 	autoscaler autoscaler.Autoscaler
 	load       autoscaler.External
-	// unclear says why the course would depend on when the autoscaler looks.
-	unclear string
 }
 
-// Course plays the parameters on the rules.
-func (p *Params) Course(rules rollouts.Rules) *canary.Course { return p.play(rules).Course }
-
 func (p *Params) play(rules rollouts.Rules) *course {
-	c := &course{Course: canary.NewCourse(rules, p.Model()), autoscaler: p.autoscaler().SyncExternal(autoscaled.External(p.Load), p.Replicas), load: autoscaled.External(p.Load)}
-	c.turn("update to v2", rollouts.Leg{Turn: rollouts.TurnUpdate, Version: canary.New})
+	c := &course{Course: canary.NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaled.External(p.Load), p.Replicas), load: autoscaled.External(p.Load)}
+	c.turn(canary.LegUpdate, rollouts.Deploy(moves.V2))
 	if p.When != WhenScaling {
-		c.grow("v2 becomes ready", canary.New)
+		c.grow(canary.LegGrow, moves.V2)
 	}
 	if p.When == WhenFinishing {
-		c.promote(func() bool { return c.pauses() > 0 })
+		c.promote(c.pauses)
 	}
 	c.change(autoscaled.External(p.NewLoad))
-	c.grow("v2 becomes ready under the new load", canary.New)
+	c.grow("v2 becomes ready under the new load", moves.V2)
 	if p.When == WhenPaused {
 		c.past()
-		c.grow("v2 becomes ready after the pause", canary.New)
+		c.grow("v2 becomes ready after the pause", moves.V2)
 	}
 	c.share()
-	c.grow("v1 becomes ready", canary.Old)
-	c.grow("v2 becomes ready after v1", canary.New)
+	c.grow("v1 becomes ready", moves.V1)
+	c.grow("v2 becomes ready after v1", moves.V2)
 	c.promote(func() bool { return true })
 	return c
 }
 
 // turn makes a move, and lets the autoscaler look once it is over.
-func (c *course) turn(name string, leg rollouts.Leg) {
-	c.Do(name, leg)
+func (c *course) turn(name string, mv rollouts.Move) {
+	c.Turn(name, mv)
 	c.look()
 }
 
@@ -75,8 +72,8 @@ func (c *course) share() {
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
 	needs := rules.StableNeeds(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
-		if rs, _ := c.Machine.ReplicaSet(canary.Old); rs.Available < n && n < rs.Size {
-			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), canary.Old, n)
+		if rs, _ := c.Machine.ReplicaSet(moves.V1); rs.Available < n && n < rs.Size {
+			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), moves.V1, n)
 		}
 	}
 }
@@ -84,11 +81,11 @@ func (c *course) share() {
 // growTo lets pods become ready up to a number, 0 for all. That takes longer than the
 // autoscaler waits, so it must want nothing meanwhile.
 func (c *course) growTo(name, version string, most int) {
-	c.Do(name, rollouts.Leg{Turn: rollouts.TurnGrow, Version: version, N: most})
-	for _, r := range c.Legs[len(c.Legs)-1].Trace.Rows {
-		if n := c.autoscaler.SyncExternal(c.load, pods(r)).Current; n != c.autoscaler.Current && c.unclear == "" {
-			c.unclear = fmt.Sprintf("while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks", name, pods(r), n, c.autoscaler.Current)
-		}
+	before := len(c.Play().Rows)
+	c.Ramp(name, version, most)
+	for _, r := range c.Play().Rows[before:] {
+		n := c.autoscaler.SyncExternal(c.load, r.Pods()).Current
+		c.RefuseIf(n != c.autoscaler.Current, "steps", "while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks", name, r.Pods(), n, c.autoscaler.Current)
 	}
 	c.look()
 }
@@ -97,7 +94,7 @@ func (c *course) growTo(name, version string, most int) {
 func (c *course) look() {
 	for {
 		before := c.autoscaler.Current
-		c.autoscaler = c.autoscaler.SyncExternal(c.load, pods(c.Trace().Final()))
+		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Play().Final().Pods())
 		if c.autoscaler.Current == before {
 			return
 		}
@@ -108,21 +105,19 @@ func (c *course) look() {
 // change is another load and the first answer to it.
 func (c *course) change(load autoscaler.External) {
 	c.load = load
-	c.autoscaler = c.autoscaler.SyncExternal(load, pods(c.Trace().Final()))
+	c.autoscaler = c.autoscaler.SyncExternal(load, c.Play().Final().Pods())
 	c.scale(stepLoad)
 	c.look()
 }
 
 // scale writes the size of the autoscaler into the Rollout.
-func (c *course) scale(name string) {
-	c.Do(name, rollouts.Leg{Turn: rollouts.TurnScale, N: c.autoscaler.Current})
-}
+func (c *course) scale(name string) { c.Turn(name, rollouts.Scale(c.autoscaler.Current)) }
 
 // promote promotes pauses as long as the Rollout is in one, and lets v2 become ready
 // after each of which more says so.
 func (c *course) promote(more func() bool) {
 	for c.past() && more() {
-		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), canary.New)
+		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), moves.V2)
 	}
 }
 
@@ -132,31 +127,17 @@ func (c *course) past() bool {
 	if !s.Paused {
 		return false
 	}
-	c.turn(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Leg{Turn: rollouts.TurnPromote})
+	c.turn(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
 	return true
 }
 
-// pauses is how many pauses are left.
-func (c *course) pauses() int {
-	n := 0
-	for i, step := range c.Machine.Spec().Steps {
-		if i >= c.Machine.Status().Index && step.Pause != nil {
-			n++
-		}
-	}
-	return n
+// pauses says whether any are left.
+func (c *course) pauses() bool {
+	steps := c.Machine.Spec().Steps
+	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.Step) bool { return s.Pause != nil })
 }
 
-// pods are those of all versions together: what the status of the Rollout's scale says.
-func pods(r rollouts.Row) int {
-	n := 0
-	for _, size := range r.Size {
-		n += size
-	}
-	return n
-}
-
-// commanded says whether a leg begins with something that is done to the Rollout.
-func commanded(leg canary.Leg) bool {
-	return leg.Leg.Turn == rollouts.TurnUpdate || leg.Leg.Turn == rollouts.TurnPromote
+// commanded says whether a move is something that is done to the Rollout under the autoscaler.
+func commanded(stop rollouts.Stop) bool {
+	return stop.Title == canary.LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
 }

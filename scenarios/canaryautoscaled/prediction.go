@@ -10,8 +10,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/scenarios/autoscaled"
-	"reckon.dev/reckon/scenarios/canary"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // stub is a caveat of every report.
@@ -23,42 +22,39 @@ const (
 	Excess  = "excess"  // replicas above those that the greater load needs
 )
 
-// ExcessGuard limits what is scaled without a need.
-const ExcessGuard = Excess
+const excessSentence = "replicas above those that the greater of both loads needs; by default none"
 
 // Guards are those of a canary, and one of the autoscaler.
 func (s Scenario) Guards() map[string]string {
 	out := s.Base.Guards()
-	out[ExcessGuard] = "replicas above those that the greater of both loads needs; by default none"
+	out[Excess] = excessSentence
 	return out
 }
 
-// Predict adds what the autoscaler does to what the Rollout does.
-func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
-	out, err := s.Base.Predict(in)
-	if err != nil {
-		return out, err
-	}
-	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
-	onRollouts, _ := rollouts.RulesFor(in.Versions[scenario.ArgoRollouts])
-	k := key{Params: p, Key: autoscaled.Key{Rules: rules}, course: p.Course(onRollouts)}
+// ask adds what the autoscaler does to what the Rollout does.
+func (p *Params) ask(plan *moves.Plan, on moves.Setting, out *judge.Prediction) {
+	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(on.Versions))
+	k := autoscaled.Key{Rules: rules}
 	out.Model += ", autoscaler " + rules.Tag()
 	out.Notes = append(out.Notes, k.Notes(stub, known)...)
 	out.Definitions = append(out.Definitions, p.definitions()...)
-	out.Claims = append(out.Claims, k.claims()...)
-	out.Guards = append(out.Guards, k.excess(in.Guards))
+	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", moves.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
+	out.Claims = slices.Concat(out.Claims, early(plan), claims(plan, k))
+	// Pods of two versions beside each other are taken for a size.
+	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.needed()))
+	out.Guards = append(out.Guards, judge.Guard{
+		ID: Excess, Sentence: excessSentence, Basis: k.Basis(autoscaler.RuleStatusSize), Series: Excess, Limit: on.Guards[Excess], Expected: &worst, Window: plan.Drilled(),
+	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
-		{Series: canary.Wanted, Label: "spec.replicas"}, {Series: autoscaled.Desired, Label: "wanted by the autoscaler"},
+		{Series: moves.Wanted, Label: "spec.replicas"}, {Series: autoscaled.Desired, Label: "wanted by the autoscaler"},
 	}}}, out.Chart.Panels...)
-	return out, nil
 }
 
 func (p *Params) definitions() []series.Definition {
 	return append(autoscaled.Definitions(autoscaled.Counted),
 		autoscaled.Of(Average, "load of a pod as the autoscaler computed it", autoscaled.Reading(autoscaled.Carried)),
 		series.Definition{Name: Excess, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
-			Inputs: []string{canary.Wanted}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.needed())) },
+			Inputs: []string{moves.Wanted}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.needed())) },
 		}},
 	)
 }
@@ -69,85 +65,40 @@ func (p *Params) needed() int {
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
-// Claims: what becomes of spec.replicas, and of the weight while v1 lacks pods.
-func (p *Params) Claims(k canary.Key) []judge.Claim {
-	out := []judge.Claim{{
-		ID: "replicas", Sentence: "spec.replicas takes exactly these values, in this order",
-		Basis: k.Basis(rollouts.RuleScaleStatus, rollouts.RuleScaling),
-		Check: judge.Sequence{Of: canary.Wanted, Want: judge.Numbers(replicas(k.Course)...), Window: k.Course.Drilled()},
-	}}
-	return append(out, p.early(k)...)
-}
-
-// replicas are the values of spec.replicas in a course.
-func replicas(c *canary.Course) []int {
-	return c.Trace().Sequence(func(r rollouts.Row) int { return r.Replicas })
-}
-
 // early is the greatest weight after the load has changed and before v1 has the pods that
-// it gets for that.
-func (p *Params) early(k canary.Key) []judge.Claim {
-	from := slices.IndexFunc(k.Course.Legs, func(l canary.Leg) bool { return l.Name == stepLoad })
-	to := from
-	size := k.Course.Legs[from].Trace.Final().Size[canary.Old]
-	most := 0
-	for i, leg := range k.Course.Legs[from:] {
-		if leg.Leg.Version == canary.Old || leg.Trace.Final().Available[canary.Old] >= size {
+// it gets for that, if it lacks any.
+func early(p *moves.Plan) []judge.Claim {
+	legs := p.Legs()
+	legs = legs[slices.IndexFunc(legs, func(l rollouts.Leg) bool { return l.Title == stepLoad }):]
+	size := legs[0].Final().Size[moves.V1]
+	check := judge.Extremum{Of: moves.Weight, While: moves.Is(moves.Available(moves.V1), judge.Less, size), Window: series.Window{From: stepLoad}}
+	for _, leg := range legs {
+		if leg.Move().Version == moves.V1 || leg.Final().Available[moves.V1] >= size {
 			break
 		}
-		to = from + i
-		for _, r := range append([]rollouts.Row{leg.Trace.Start}, leg.Trace.Rows...) {
-			most = max(most, r.Weight)
+		check.Window.To, check.Want = leg.Title, max(check.Want, float64(slices.Max(leg.WeightSequence())))
+	}
+	if check.Window.To == "" {
+		return nil
+	}
+	return []judge.Claim{p.Claim("early", fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
+		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
+}
+
+// claims are those about the autoscaler.
+func claims(p *moves.Plan, k autoscaled.Key) []judge.Claim {
+	desired, looks := p.In(p.Trace, p.Drilled(), moves.Wanted), autoscaled.Syncs(p.Quiet)
+	desired.Of = autoscaled.Desired
+	for _, stop := range p.Stops {
+		if commanded(stop) {
+			looks++
 		}
 	}
-	if at := k.Course.Legs[from].Trace.Final(); at.Available[canary.Old] >= size {
-		return nil // v1 lacks nothing
-	}
-	return []judge.Claim{{
-		ID: "early", Sentence: fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size),
-		Basis: k.Basis(rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight),
-		Check: judge.Extremum{
-			Of: rollback.Weight, While: judge.Cond{Series: rollback.Available(canary.Old), Op: judge.Less, Value: series.Number(float64(size))},
-			Want: float64(most), Window: series.Window{From: stepLoad, To: k.Course.Legs[to].Name},
-		},
-	}}
-}
-
-// key is what the claims about the autoscaler are made from.
-type key struct {
-	*Params
-	autoscaled.Key
-	course *canary.Course
-}
-
-func (k key) claims() []judge.Claim {
-	drilled := k.course.Drilled()
 	why := k.Basis(autoscaler.RuleStatusSize, autoscaler.RuleExternal, autoscaler.RuleTolerance, autoscaler.RuleHighest, autoscaler.RuleStabilized, autoscaler.RuleBounds)
-	commands := 0
-	for _, leg := range k.course.Legs {
-		if commanded(leg) {
-			commands++
-		}
-	}
 	return []judge.Claim{
-		{
-			ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why,
-			Check: judge.Sequence{Of: autoscaled.Desired, Want: judge.Numbers(replicas(k.course)...), Window: drilled},
-		},
-		k.Works(drilled),
-		k.Looks(commands+autoscaled.Syncs(k.Quiet.Std()), "it looks again and again, before each command and after the end", drilled),
-		k.Stays(canary.Wanted, k.Quiet.Std(), series.Window{From: canary.StepQuiet, To: canary.StepQuiet}),
-	}
-}
-
-// excess: pods of two versions beside each other are taken for a size.
-func (k key) excess(limits map[string]float64) judge.Guard {
-	worst := 0.0
-	for _, n := range replicas(k.course) {
-		worst = max(worst, float64(n-k.needed()))
-	}
-	return judge.Guard{
-		ID: ExcessGuard, Sentence: Scenario{}.Guards()[ExcessGuard], Basis: k.Basis(autoscaler.RuleStatusSize),
-		Series: Excess, Limit: limits[ExcessGuard], Expected: &worst, Window: k.course.Drilled(),
+		{ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why, Check: desired},
+		k.Works(p.Drilled()),
+		k.Looks(looks, "it looks again and again, before each command and after the end", p.Drilled()),
+		k.Stays(moves.Wanted, p.Quiet, moves.During(moves.StepQuiet)),
 	}
 }

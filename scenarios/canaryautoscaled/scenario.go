@@ -5,12 +5,14 @@ package canaryautoscaled
 import (
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/autoscaler"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/autoscaled"
 	"reckon.dev/reckon/scenarios/canary"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // Params are the scenario's parameters.
@@ -33,12 +35,6 @@ const (
 // Scenario is canary-autoscaled.
 type Scenario struct{ canary.Base }
 
-var (
-	_ scenario.Scenario   = Scenario{}
-	_ scenario.GuardNames = Scenario{}
-	_ canary.Drill        = (*Params)(nil)
-)
-
 func (Scenario) Name() string { return "canary-autoscaled" }
 
 func (Scenario) Summary() string {
@@ -48,7 +44,7 @@ func (Scenario) Summary() string {
 // Defaults is a load of which each pod carries 95 %, before and after.
 func (Scenario) Defaults() any {
 	p := &Params{Params: canary.DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: WhenPaused}
-	p.Steps = rollback.Steps{rollback.SetWeight(20), canary.Pause(), rollback.SetWeight(30), canary.Pause()}
+	p.Steps = subject.Steps{subject.SetWeight(20), subject.Forever(), subject.SetWeight(30), subject.Forever()}
 	return p
 }
 
@@ -70,39 +66,22 @@ func (p *Params) Adapt(given func(param string) bool) (notes []string) {
 	return notes
 }
 
-// Check also refuses a size at which the autoscaler does not rest, and courses of which
-// nobody can tell when it looks.
-func (s Scenario) Check(params any, versions map[string]string) error {
-	p := params.(*Params)
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
+// Plan refuses courses of which nobody can tell when the autoscaler looks.
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	c := p.play(on.Rules)
+	c.RefuseIf(c.Machine.Status().Stable != moves.V2 || c.Machine.Missing(moves.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
+	plan := p.Planned(c.Course, func(plan *moves.Plan, out *judge.Prediction) { p.ask(plan, on, out) }, on.Version)
+	if d := expected(plan); d > autoscaler.Stabilization-time.Minute && plan.Refused == nil {
+		plan.Refused = scenario.Refuse("ramp", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), autoscaler.Stabilization)
 	}
-	if err := p.Params.Check(); err != nil {
-		return err
-	}
-	if err := p.checkSizes(); err != nil {
-		return err
-	}
-	for _, step := range p.Steps {
-		if step.Pause != nil && step.Pause.Duration != nil {
-			return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
-		}
-	}
-	rules, _ := rollouts.RulesFor(versions[scenario.ArgoRollouts])
-	c := p.play(rules)
-	if c.unclear != "" {
-		return scenario.Refuse("steps", "%s", c.unclear)
-	}
-	if at := c.Trace().Final(); at.Stable != canary.New || at.Available[canary.New] < at.Size[canary.New] {
-		return scenario.Refuse("steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
-	}
-	if d := s.Expected(p); d > autoscaler.Stabilization-time.Minute {
-		return scenario.Refuse("ramp", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), autoscaler.Stabilization)
-	}
-	return nil
+	return plan
 }
 
-func (p *Params) checkSizes() error {
+// Check also refuses a size at which the autoscaler does not rest.
+func (p *Params) Check(on moves.Setting) error {
+	if _, timed := p.Steps.Endless(); timed != nil {
+		return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
+	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
 		return scenario.Refuse("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
 	}
@@ -115,26 +94,26 @@ func (p *Params) checkSizes() error {
 	if p.Quiet.Std() < 2*autoscaled.SyncPeriod {
 		return scenario.Refuse("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaled.SyncPeriod)
 	}
-	return nil
+	return p.Params.Check(on)
 }
-
-// Rollout is the one under drill.
-func (p *Params) Rollout() canary.Rollout { return canary.Rollout{Params: p.Params, Spec: p.Model()} }
 
 // setUp is how long the autoscaler takes to learn of Rollouts and to come to rest. In runs
 // it was 20 s.
 const setUp = 20 * time.Second
 
-// Expected is that of the course, with half a period before each command and a whole one
+func (Scenario) Expected(params any) time.Duration {
+	return expected(params.(*Params).Plan(moves.SettingOf(scenario.Input{})))
+}
+
+// expected is the time of the plan, with half a period before each command and a whole one
 // for each answer of the autoscaler.
-func (s Scenario) Expected(params any) time.Duration {
-	p := params.(*Params)
-	d := s.Base.Expected(params) + setUp
-	for _, leg := range p.Course(rollouts.RulesForGroup(rollouts.Group110)).Legs {
+func expected(plan *moves.Plan) time.Duration {
+	d := plan.Expected() + setUp
+	for _, stop := range plan.Stops {
 		switch {
-		case commanded(leg):
+		case commanded(stop):
 			d += autoscaled.SyncPeriod / 2
-		case leg.Leg.Turn == rollouts.TurnScale:
+		case stop.Move.Act == rollouts.ActReplicas:
 			d += autoscaled.SyncPeriod
 		}
 	}

@@ -1,103 +1,58 @@
 package canaryautoscaled
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/scenarios/autoscaled"
-	"reckon.dev/reckon/scenarios/canary"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
-// Steps of the script before the course.
-const (
-	StepAutoscale = "autoscale"
-)
-
-const (
-	// lookLimit is how long a sync is waited for.
-	lookLimit = 4 * autoscaled.SyncPeriod
-)
+// lookLimit is how long a sync is waited for.
+const lookLimit = 4 * autoscaled.SyncPeriod
 
 // script is a run under way.
 type script struct {
 	*Params
-	*canary.Script
+	*moves.Script
 	readings autoscaled.Readings
 }
 
-// Script brings v1 up under an autoscaler and plays the course. Each command comes right
-// after a look of the autoscaler, so that it does not look again while ReplicaSets change.
+// Script brings v1 up under an autoscaler and plays the course.
 func (Scenario) Script(ctx context.Context, params any, st *stage.Stage) error {
-	p := params.(*Params)
-	rules, _ := rollouts.RulesFor(st.Versions[scenario.ArgoRollouts])
-	s := &script{Params: p, Script: canary.NewScript(p.Rollout(), p.Course(rules), st), readings: autoscaled.Readings{Stage: st}}
-	s.Scale = s.answer
-	return s.readings.During(ctx, s.Load, s.whole)
+	s := &script{Params: params.(*Params), Script: moves.NewScript(params, st), readings: autoscaled.Readings{Stage: st}}
+	s.Instead = s.make
+	return s.readings.During(ctx, s.Load, func(ctx context.Context) error { return s.Run(ctx, moves.Step{Name: "autoscale", Do: s.autoscale}) })
 }
 
-func (s *script) whole(ctx context.Context) error {
-	if err := s.Deploy(ctx); err != nil {
-		return err
-	}
-	if err := s.readings.Stage.Step(ctx, StepAutoscale, s.autoscale); err != nil {
-		return err
-	}
-	for _, leg := range s.Script.Course.Legs {
-		if err := s.play(ctx, leg); err != nil {
+// make leaves scaling to the autoscaler. Each command comes right after a look of it, so that
+// it does not look again while ReplicaSets change.
+func (s *script) make(ctx context.Context, stop rollouts.Stop) error {
+	switch scales := stop.Move.Act == rollouts.ActReplicas; {
+	case scales && stop.Title == stepLoad:
+		leg, _ := s.Leg(stepLoad)
+		if err := s.readings.Load(ctx, s.NewLoad); err != nil || leg.Start.Replicas != stop.Move.Count {
 			return err
 		}
-	}
-	return s.Hold(ctx)
-}
-
-func (s *script) play(ctx context.Context, leg canary.Leg) error {
-	if commanded(leg) {
-		if err := s.look(ctx); err != nil {
-			return fmt.Errorf("before %s: %v", leg.Name, err)
-		}
-	}
-	if leg.Name == stepLoad {
-		s.Scale = s.change
-	} else {
-		s.Scale = s.answer
-	}
-	return s.Leg(ctx, leg)
-}
-
-// change writes the new load. Where the autoscaler is to leave the size alone it has two
-// looks to do otherwise.
-func (s *script) change(ctx context.Context, replicas int) error {
-	if err := s.readings.Load(ctx, s.NewLoad); err != nil {
-		return err
-	}
-	if leg, ok := s.Script.Course.Leg(stepLoad); !ok || leg.Trace.Start.Replicas != replicas {
+		return cmp.Or(s.look(ctx), s.look(ctx)) // it is to leave the size alone, and has two looks to do otherwise
+	case scales:
 		return nil
-	}
-	for range 2 {
+	case commanded(stop):
 		if err := s.look(ctx); err != nil {
-			return err
+			return fmt.Errorf("before it: %v", err)
 		}
 	}
-	return nil
+	return s.Send(ctx, stop.Move)
 }
-
-// answer: the autoscaler scales by itself.
-func (s *script) answer(context.Context, int) error { return nil }
 
 // look waits until the autoscaler has looked once more.
 func (s *script) look(ctx context.Context) error {
-	before := series.Value{}
-	for _, o := range s.Stage.Recorder.Objects(autoscaled.Autoscalers, s.Stage.Namespace) {
-		var v series.View
-		if json.Unmarshal(o.Body, &v) == nil {
-			before, _ = autoscaled.Reading(autoscaled.Counted)(&v)
-		}
-	}
+	var before series.Value
+	s.Each(autoscaled.Autoscalers, func(v *series.View) { before, _ = autoscaled.Reading(autoscaled.Counted)(v) })
 	return s.Stage.Until(ctx, "a look of the autoscaler", autoscaled.Autoscalers, lookLimit, func(v *series.View) bool {
 		now, ok := autoscaled.Reading(autoscaled.Counted)(v)
 		return ok && now != before

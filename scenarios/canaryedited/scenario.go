@@ -8,14 +8,14 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // Params are the scenario's parameters.
 type Params struct {
 	moves.Canary
 	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
-	NewSteps    rollback.Steps    `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
+	NewSteps    subject.Steps     `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
 	NewReplicas int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
 	ScaleBack   bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
 	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
@@ -28,11 +28,7 @@ const (
 )
 
 // Scenario is canary-steps-edited.
-type Scenario struct{ moves.CanaryBase }
-
-var _ scenario.Scenario = Scenario{}
-
-var _ moves.Drill = (*Params)(nil)
+type Scenario struct{ moves.Base }
 
 func (Scenario) Name() string { return "canary-steps-edited" }
 
@@ -43,18 +39,14 @@ func (Scenario) Summary() string {
 func (Scenario) Defaults() any {
 	return &Params{
 		Canary: moves.DefaultCanary(), Edit: Steps, NewReplicas: 6,
-		NewSteps: rollback.Steps{rollback.SetWeight(20), moves.Forever(), rollback.SetWeight(100)},
+		NewSteps: subject.Steps{subject.SetWeight(20), subject.Forever(), subject.SetWeight(100)},
 		Quiet:    scenario.Duration(10 * time.Second),
 	}
 }
 
 // Check refuses edits that change nothing or that the model does not know.
-func (Scenario) Check(params any, versions map[string]string) error {
-	p, version := params.(*Params), versions[scenario.ArgoRollouts]
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
-	}
-	if err := p.Canary.Check(version); err != nil {
+func (p *Params) Check(on moves.Setting) error {
+	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
 	switch {
@@ -68,32 +60,24 @@ func (Scenario) Check(params any, versions map[string]string) error {
 		return scenario.Refuse("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", Replicas)
 	case p.ScaleBack && p.Edit != Replicas:
 		return scenario.Refuse("scaleBack", "goes with edit: %s only", Replicas)
+	case p.Edit == Steps && len(p.NewSteps) > 0:
+		return moves.CheckSteps("newSteps", p.NewSteps)
 	}
-	if p.Edit == Steps && len(p.NewSteps) > 0 {
-		if err := moves.CheckSteps("newSteps", p.NewSteps); err != nil {
-			return err
-		}
-	}
-	return p.Plan().Check(version, p.Quiet)
+	return nil
 }
 
 // Plan is the moves of the edit.
-func (p *Params) Plan() moves.Plan {
-	out := moves.Plan{Spec: p.Spec(), Steps: p.Steps.API(), SetUp: moves.First(p.Replicas), Versions: []string{moves.V1, moves.V2}, Quiet: p.Quiet.Std()}
-	out.Drill = p.ToPause(moves.V2)
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	edit, steps, back := p.scaled(p.NewReplicas), p.Steps, moves.List{}
 	if p.Edit == Steps {
-		edit := []rollouts.Move{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}
-		out.Drill = moves.Join(out.Drill, edit, moves.Promotions(p.NewSteps), p.Gone())
-		return out
+		edit, steps = moves.List{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
+	} else if p.ScaleBack {
+		back = p.scaled(p.Replicas)
 	}
-	out.Drill = moves.Join(out.Drill, p.scaled(p.NewReplicas), moves.Promotions(p.Steps), p.Gone())
-	if p.ScaleBack {
-		out.Drill = append(out.Drill, p.scaled(p.Replicas)...)
-	}
-	return out
+	return moves.Listed(on, p.Spec(), p.Quiet, nil, p.ToPause(moves.V2), edit, moves.Promotions(steps), p.Gone(), back)
 }
 
 // scaled changes spec.replicas and then lets as many pods of both versions be ready.
-func (p *Params) scaled(replicas int) []rollouts.Move {
-	return []rollouts.Move{{Act: rollouts.ActReplicas, Count: replicas}, moves.Ready(moves.V1, replicas), moves.Ready(moves.V2, replicas)}
+func (p *Params) scaled(replicas int) moves.List {
+	return moves.List{rollouts.Scale(replicas), rollouts.Ready(moves.V1, replicas), rollouts.Ready(moves.V2, replicas)}
 }

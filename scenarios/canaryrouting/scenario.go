@@ -3,14 +3,12 @@
 package canaryrouting
 
 import (
+	"slices"
 	"time"
-
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollback"
 )
 
 // Params are the scenario's parameters.
@@ -45,11 +43,7 @@ const (
 const Omitted = "omitted"
 
 // Scenario is canary-routing.
-type Scenario struct{ moves.CanaryBase }
-
-var _ scenario.Scenario = Scenario{}
-
-var _ moves.Drill = (*Params)(nil)
+type Scenario struct{ moves.Base }
 
 func (Scenario) Name() string { return "canary-routing" }
 
@@ -64,12 +58,8 @@ func (Scenario) Defaults() any {
 }
 
 // Check refuses what the script's objects do not show, and edits that change nothing.
-func (Scenario) Check(params any, versions map[string]string) error {
-	p, version := params.(*Params), versions[scenario.ArgoRollouts]
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
-	}
-	if err := p.Canary.Check(version); err != nil {
+func (p *Params) Check(on moves.Setting) error {
+	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
 	switch {
@@ -84,95 +74,55 @@ func (Scenario) Check(params any, versions map[string]string) error {
 	case p.Course == Edited && (p.Routes == Omitted || p.Weight == *p.Steps[0].SetWeight):
 		return scenario.Refuse("weight", "course %s needs a listed route and another weight than the first step's", Edited)
 	}
-	return p.Plan().Check(version, p.Quiet)
+	return nil
 }
 
-// steps are those of the Rollout, as the model and as a Rollout have them, and how many
-// of them are pauses before the first weight. A setCanaryScale holds until the next, so
-// one for the first weight follows that of one pod, and then one that lets it go.
-func (p *Params) steps() (model []rollouts.Step, api []v1alpha1.CanaryStep, pauses int) {
-	add := func(steps ...rollback.Step) {
-		model = append(model, rollback.Steps(steps).Model()...)
-		api = append(api, rollback.Steps(steps).API()...)
-	}
-	header := func(match bool) {
-		api = append(api, moves.SetHeader(match))
-		step := rollouts.Step{Header: rollouts.HeaderSet}
-		if !match {
-			step.Header = rollouts.HeaderRemoved
-		}
-		model = append(model, step)
-	}
+// steps are those of the Rollout, with a promotion for each of their pauses. A setCanaryScale
+// holds until the next, so one for the first weight follows that of one pod, and then one that
+// lets it go.
+func (p *Params) steps() ([]rollouts.Step, moves.List) {
+	given, promotions, header := p.Steps.Model(), moves.Promotions(p.Steps), rollouts.Step{Header: rollouts.HeaderSet}
+	before := []rollouts.Step{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
 	switch p.Header {
 	case None:
-		add(p.Steps...)
-		return model, api, 0
+		return given, promotions
 	case First:
-		header(true)
-		add(p.Steps...)
-		return model, api, 0
+		return slices.Insert(given, 0, header), promotions
+	case Removed:
+		before = append(before, rollouts.Step{Header: rollouts.HeaderRemoved})
 	}
-	one := 1
-	add(rollback.Step{SetCanaryScale: &rollback.CanaryScale{Replicas: &one}})
-	header(true)
-	add(moves.Forever())
-	if p.Header == Removed {
-		header(false)
-	}
-	add(rollback.Step{SetCanaryScale: &rollback.CanaryScale{Weight: p.Steps[0].SetWeight}}, p.Steps[0],
-		rollback.Step{SetCanaryScale: &rollback.CanaryScale{MatchTrafficWeight: true}})
-	model = append(model, p.Steps.Model()[1:]...)
-	api = append(api, p.Steps.API()[1:]...)
-	return model, api, 1
+	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
+	return append(before, given[1:]...), append(promotions, rollouts.Do(rollouts.ActPromote))
 }
 
 // Plan is the moves of the course.
-func (p *Params) Plan() moves.Plan {
-	model, api, pauses := p.steps()
-	out := moves.Plan{Spec: p.Spec(), SetUp: moves.First(p.Replicas), Versions: []string{moves.V1, moves.V2}, Quiet: p.Quiet.Std()}
-	out.Spec.Steps, out.Steps = model, api
-	out.Spec.RoutesOmitted, out.Spec.SecondService = p.Routes == Omitted, p.VirtualServices > 1
-	out.Manifests = p.manifests()
-	promotions := moves.Promotions(p.Steps)
-	for range pauses {
-		promotions = append(promotions, moves.Do(rollouts.ActPromote))
-	}
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	var drill, promotions moves.List
+	spec := p.Spec()
+	spec.Steps, promotions = p.steps()
+	spec.RoutesOmitted, spec.SecondService = p.Routes == Omitted, p.VirtualServices > 1
 	switch p.Course {
 	case Promoted:
-		out.Drill = p.toPause(moves.V2)
+		drill = p.toPause(moves.V2)
 	case Third:
-		out.Versions = append(out.Versions, moves.V3)
-		out.Drill = moves.Join(p.toPause(moves.V2), p.toPause(moves.V3))
+		drill = slices.Concat(p.toPause(moves.V2), p.toPause(moves.V3))
 	case Edited:
-		out.Drill = append(p.toPause(moves.V2), rollouts.Move{Act: rollouts.ActWeight, Count: p.Weight})
+		drill = append(p.toPause(moves.V2), rollouts.Move{Act: rollouts.ActWeight, Count: p.Weight})
 	case CanaryLost:
-		out.Drill = append(p.toPause(moves.V2), moves.Ready(moves.V2, 0), moves.Ready(moves.V2, p.Replicas))
+		drill = append(p.toPause(moves.V2), rollouts.Ready(moves.V2, 0), rollouts.Ready(moves.V2, p.Replicas))
 	case Degraded:
-		out.Drill = moves.Join([]rollouts.Move{moves.Ready(moves.V1, p.Replicas-1)}, p.toPause(moves.V2), []rollouts.Move{moves.Ready(moves.V1, p.Replicas)})
+		drill = slices.Concat(moves.List{rollouts.Ready(moves.V1, p.Replicas-1)}, p.toPause(moves.V2), moves.List{rollouts.Ready(moves.V1, p.Replicas)})
 	}
-	out.AtPause = len(out.Drill) - 1
-	out.Drill = moves.Join(out.Drill, promotions, p.Gone())
-	return out
+	return moves.Listed(on, spec, p.Quiet, nil, drill, promotions, p.Gone())
 }
 
 // toPause deploys a version, lets its first pods become ready one by one, and those that
 // come later as they come.
-func (p *Params) toPause(version string) []rollouts.Move {
+func (p *Params) toPause(version string) moves.List {
 	first := p.First(p.Steps)
 	if p.Header == Scaled || p.Header == Removed {
 		first = 1
 	}
-	out := append([]rollouts.Move{moves.Deploy(version)}, moves.OneByOne(version, 0, first)...)
-	return append(out, moves.Ready(version, p.Replicas))
-}
-
-// manifests are the Services and VirtualServices.
-func (p *Params) manifests() []string {
-	switch {
-	case p.Routes == Omitted:
-		return []string{"routing/one-route.yaml"}
-	case p.VirtualServices > 1:
-		return []string{"rollback/services.yaml", "routing/second.yaml"}
-	}
-	return []string{"rollback/services.yaml"}
+	out := append(moves.List{rollouts.Deploy(version)}, moves.OneByOne(version, 0, first)...)
+	return append(out, rollouts.Ready(version, p.Replicas))
 }

@@ -4,6 +4,7 @@
 package canarysuperseded
 
 import (
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -31,11 +32,7 @@ const (
 )
 
 // Scenario is canary-superseded.
-type Scenario struct{ moves.CanaryBase }
-
-var _ scenario.Scenario = Scenario{}
-
-var _ moves.Drill = (*Params)(nil)
+type Scenario struct{ moves.Base }
 
 func (Scenario) Name() string { return "canary-superseded" }
 
@@ -48,12 +45,8 @@ func (Scenario) Defaults() any {
 }
 
 // Check refuses courses that their parameters leave without a meaning.
-func (Scenario) Check(params any, versions map[string]string) error {
-	p, version := params.(*Params), versions[scenario.ArgoRollouts]
-	if err := scenario.CheckBounds(p); err != nil {
-		return err
-	}
-	if err := p.Canary.Check(version); err != nil {
+func (p *Params) Check(on moves.Setting) error {
+	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
 	switch {
@@ -66,58 +59,54 @@ func (Scenario) Check(params any, versions map[string]string) error {
 	case p.MissingPods > 0 && p.DynamicStableScale:
 		return scenario.Refuse("missingPods", "does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
 	}
-	return p.Plan().Check(version, p.Quiet)
+	return nil
 }
 
-// apart lets creation timestamps differ, which have whole seconds.
-const apart = 2
-
 // Plan is the moves of the course.
-func (p *Params) Plan() moves.Plan {
-	out := moves.Plan{Spec: p.Spec(), Steps: p.Steps.API(), SetUp: moves.First(p.Replicas), Versions: []string{moves.V1, moves.V2}, Quiet: p.Quiet.Std()}
-	out.Spec.WindowRevisions = p.RollbackWindow
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	var setUp, drill moves.List
+	spec := p.Spec()
+	spec.WindowRevisions = p.RollbackWindow
 	switch p.Course {
 	case Degraded:
-		out.Drill = moves.Join(p.missing(p.MissingPods), p.ToPause(moves.V2), p.missing(0), moves.Promotions(p.Steps))
+		drill = slices.Concat(p.missing(p.MissingPods), p.ToPause(moves.V2), p.missing(0), moves.Promotions(p.Steps))
 	case BackToFirst:
-		out.Drill = moves.Join(p.ToPause(moves.V2), p.missing(p.MissingPods), p.back(), p.missing(0))
+		drill = slices.Concat(p.ToPause(moves.V2), p.missing(p.MissingPods), p.back(), p.missing(0))
 	case BackToOlder:
-		out.Versions = append(out.Versions, moves.V3)
-		out.SetUp = moves.Join(out.SetUp, p.ToPause(moves.V2), moves.Promotions(p.Steps), p.Gone(), []rollouts.Move{moves.Elapse(apart)})
-		out.Drill = moves.Join(p.ToPause(moves.V3), p.again(moves.V1))
+		setUp = slices.Concat(p.ToPause(moves.V2), moves.Promotions(p.Steps), p.Gone(), moves.List{rollouts.Elapse(rollouts.Apart)})
+		drill = slices.Concat(p.ToPause(moves.V3), p.again(moves.V1))
 	default:
-		out.Versions = append(out.Versions, moves.V3)
-		out.Drill = moves.Join(p.ToPause(moves.V2), []rollouts.Move{moves.Elapse(apart)}, p.missing(p.MissingPods),
+		drill = slices.Concat(p.ToPause(moves.V2), moves.List{rollouts.Elapse(rollouts.Apart)}, p.missing(p.MissingPods),
 			p.ToPause(moves.V3), p.missing(0), moves.Promotions(p.Steps))
 	}
-	out.Drill = append(out.Drill, p.Gone()...)
+	drill = append(drill, p.Gone()...)
 	if version, again := map[string]string{ThirdThenSecond: moves.V2, ThirdThenFirst: moves.V1}[p.Course]; again {
-		out.Drill = moves.Join(out.Drill, p.again(version), p.Gone())
+		drill = slices.Concat(drill, p.again(version), p.Gone())
 	}
-	return out
+	return moves.Listed(on, spec, p.Quiet, setUp, drill)
 }
 
 // again are the moves that apply a version again whose pods are gone, and promote it.
-func (p *Params) again(version string) []rollouts.Move {
-	return moves.Join([]rollouts.Move{moves.Ready(version, 0), moves.Deploy(version)}, moves.OneByOne(version, 0, p.Replicas), moves.Promotions(p.Steps))
+func (p *Params) again(version string) moves.List {
+	return slices.Concat(moves.List{rollouts.Ready(version, 0), rollouts.Deploy(version)}, moves.OneByOne(version, 0, p.Replicas), moves.Promotions(p.Steps))
 }
 
 // back are the moves that apply the first version again. The pods that
 // dynamicStableScale has taken from it become ready one by one.
-func (p *Params) back() []rollouts.Move {
-	out := []rollouts.Move{moves.Deploy(moves.V1)}
+func (p *Params) back() moves.List {
+	out := moves.List{rollouts.Deploy(moves.V1)}
 	if !p.DynamicStableScale {
 		return out
 	}
 	left := rollouts.ShareOf(p.Replicas, 100-*p.Steps[0].SetWeight, 100)
-	return moves.Join([]rollouts.Move{moves.Ready(moves.V1, left)}, out, moves.OneByOne(moves.V1, left, p.Replicas))
+	return slices.Concat(moves.List{rollouts.Ready(moves.V1, left)}, out, moves.OneByOne(moves.V1, left, p.Replicas))
 }
 
 // missing takes pods of the first version away, or gives all of them back; nothing where
 // the course has none missing.
-func (p *Params) missing(pods int) []rollouts.Move {
+func (p *Params) missing(pods int) moves.List {
 	if p.MissingPods == 0 {
 		return nil
 	}
-	return []rollouts.Move{moves.Ready(moves.V1, p.Replicas-pods)}
+	return moves.List{rollouts.Ready(moves.V1, p.Replicas-pods)}
 }

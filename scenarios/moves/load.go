@@ -9,22 +9,33 @@ import (
 // A load is what share of the traffic each version gets, in percent, and how many of its
 // pods are available.
 type load struct {
-	replicas         float64
+	replicas, weight float64
 	share, available []float64
 }
 
-// spread gives each available pod as much as any other.
-func (l load) spread() {
-	total := 0.0
-	for _, n := range l.available {
-		total += n
-	}
+// spread gives each available pod as much as any other. Without one all of it is lost.
+func (l *load) spread() {
+	total := l.total()
 	for i, n := range l.available {
 		l.share[i] = 100 * n / max(total, 1)
 	}
+	if total == 0 && len(l.share) > 0 {
+		l.share[0] = 100
+	}
 }
 
-func (l load) overload() float64 {
+func (l *load) total() (pods float64) {
+	for _, n := range l.available {
+		pods += n
+	}
+	return pods
+}
+
+func (l *load) ofCanary() float64 { return l.weight / 100 * l.replicas / max(l.available[0], 1) }
+
+func (l *load) unavailable() float64 { return max(0, l.replicas-l.total()) / max(l.replicas, 1) * 100 }
+
+func (l *load) overload() float64 {
 	worst := 0.0
 	for i, share := range l.share {
 		worst = max(worst, share/100*l.replicas/max(l.available[i], 1))
@@ -32,7 +43,7 @@ func (l load) overload() float64 {
 	return worst
 }
 
-func (l load) missing() float64 {
+func (l *load) missing() float64 {
 	serving := 0.0
 	for i, share := range l.share {
 		if share > 0 {
@@ -42,7 +53,7 @@ func (l load) missing() float64 {
 	return max(0, l.replicas-serving)
 }
 
-func (l load) nobody() float64 {
+func (l *load) nobody() float64 {
 	lost := 0.0
 	for i, share := range l.share {
 		if l.available[i] == 0 && l.replicas > 0 {
@@ -54,13 +65,13 @@ func (l load) nobody() float64 {
 
 // route gives each version its share of the traffic. Versions are where they stand in the
 // load, -1 for none.
-func (l load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
+func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
 	give := func(version, percent int) {
 		if version >= 0 {
 			l.share[version] += float64(percent)
 		}
 	}
-	switch {
+	switch l.weight = float64(weight); {
 	case spec.BlueGreen != nil:
 		give(active, 100)
 	case spec.Routing == rollouts.RoutingNone:

@@ -1,208 +1,192 @@
-// Package moves holds what scenarios of Argo Rollouts share that are a list of moves:
-// the script makes each of them when the controller is where the model says that it
-// comes to rest after the one before, and the claims are the model's trace.
+// Package moves is the stage of all scenarios about a Rollout. A scenario is a list of moves,
+// which the model plays first. The script makes each of them when the controller is where the
+// model says that it comes to rest after the one before; claims, guards, chart and table are
+// read off the model's trace.
 package moves
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	appsv1 "k8s.io/api/apps/v1"
-
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
-// A Plan is what a scenario makes of its parameters.
+// A Plan is what a scenario makes of its parameters on a release.
 type Plan struct {
-	Spec rollouts.Spec
-	// Steps are the canary's at the beginning, as a Rollout has them.
-	Steps []v1alpha1.CanaryStep
-	// Manifests are the paths of what is there before the Rollout, below manifests; none:
-	// the usual Services and routes.
-	Manifests []string
-	// Own is somebody's own Rollout in the place of the drill's, and Workload the Deployment
-	// that has its template, if another object does.
-	Own      *v1alpha1.Rollout
-	Workload *appsv1.Deployment
-	// Found is where the drill begins on a Rollout that nobody made for it; there is no SetUp
-	// then. Hashes are those of the versions' templates, which no label of ours tells apart.
-	Found  *rollouts.World
+	rollouts.Play
+	// Versions are those that the moves deploy, in the order of their first deployment.
+	Versions []string
+	// Quiet is how long nothing may change at the end.
+	Quiet time.Duration
+	// Ramp is the time from one pod that becomes ready to the next, in a play that is
+	// rollouts.Ramped; 0 in others.
+	Ramp time.Duration
+	// Ask adds claims, and whatever else they need, to the answer key; nil: those of Traced.
+	Ask func(*judge.Prediction)
+	// Guards are those that nobody has to ask for.
+	Guards Guards
+	Notes  []string
+	// Refused is why the course that the parameters take is none to run.
+	Refused error
+
+	// App is the program in the pods, where those are real.
+	App stage.App
+	// Own is somebody's own Rollout in the place of the drill's.
+	Own *subject.Subject
+	// Hashes are those of the versions' templates where the Rollout was found on a cluster, so
+	// that no label of ours tells them apart.
 	Hashes map[string]string
 	// OnlyRoute is the name of the VirtualService's route where the Rollout names none.
 	OnlyRoute string
-	// Prompt: pods are ready before the controller looks again.
-	Prompt bool
-	// SetUp leads to where the drill begins, Drill is what claims speak of.
-	SetUp, Drill []rollouts.Move
-	// Titles name the steps in which the moves of the drill are made: one for each move,
-	// where those in a row with the same one share a step. None: each has a step of its own.
-	Titles []string
-	// Versions are those that the moves deploy, in the order of their first deployment.
-	Versions []string
-	// AtPause is the move of the drill after which the managed route is looked at, where
-	// there is one.
-	AtPause int
-	// Quiet is how long nothing may change at the end.
-	Quiet time.Duration
-	// Played is the play on the rules on which the moves were found, nil if they are the same
-	// on all.
-	Played *rollouts.Play
+
+	named *names
 }
 
 // V1, V2 and V3 are versions of the workload.
 const (
-	V1 = "v1"
-	V2 = "v2"
-	V3 = "v3"
+	V1 = rollouts.V1
+	V2 = rollouts.V2
+	V3 = rollouts.V3
 )
 
-// Steps of the script beside those of the moves.
+// Steps of the script beside the legs.
 const (
 	StepSetUp = "set-up"
 	StepRest  = "come to rest"
 	StepQuiet = "quiet"
 )
 
-// Deploy is the move that applies a version's template.
-func Deploy(version string) rollouts.Move {
-	return rollouts.Move{Act: rollouts.ActDeploy, Version: version}
-}
-
-// Ready is the move that lets so many pods of a version be ready.
-func Ready(version string, pods int) rollouts.Move {
-	return rollouts.Move{Act: rollouts.ActReady, Version: version, Count: pods}
-}
-
-// Elapse is the move that lets some seconds pass.
-func Elapse(seconds int) rollouts.Move {
-	return rollouts.Move{Act: rollouts.ActElapse, Count: seconds}
-}
-
-// Do is a move that needs no more than its name.
-func Do(act rollouts.Act) rollouts.Move { return rollouts.Move{Act: act} }
-
-// OneByOne are moves that let the pods of a version become ready one after the other, up
-// to a number, the first being after from.
-func OneByOne(version string, from, to int) []rollouts.Move {
-	var out []rollouts.Move
-	for n := from + 1; n <= to; n++ {
-		out = append(out, Ready(version, n))
+// NewPlan is that of a play, with a note on each release whose source nobody has read.
+func NewPlan(play rollouts.Play, quiet scenario.Duration, releases ...string) *Plan {
+	p := &Plan{Play: play, Quiet: quiet.Std(), Guards: usual}
+	for stop := range p.all {
+		if stop.Move.Act == rollouts.ActDeploy && !slices.Contains(p.Versions, stop.Move.Version) {
+			p.Versions = append(p.Versions, stop.Move.Version)
+		}
 	}
-	return out
+	for _, release := range slices.Compact(releases) {
+		if rules, known := rollouts.RulesFor(scenario.ModelVersion(release)); !known {
+			p.Notes = append(p.Notes, rules.Nearest(release))
+		}
+	}
+	return p
 }
 
-// apart is how long births of ReplicaSets must be apart to be told from each other, in
-// seconds: creation timestamps have whole ones.
-const apart = 2
-
-// First are the moves that bring the first version up.
-func First(replicas int) []rollouts.Move {
-	return []rollouts.Move{Deploy(V1), Ready(V1, replicas), Elapse(apart)}
-}
-
-// Play plays the plan on the rules of a version.
-func (p Plan) Play(rules rollouts.Rules) rollouts.Play {
-	if p.Played != nil && p.Played.Trace.Rules == rules {
-		return *p.Played
+// all are the stops of set-up and drill.
+func (p *Plan) all(yield func(*rollouts.Stop) bool) {
+	for _, stops := range [][]rollouts.Stop{p.SetUp, p.Stops} {
+		for i := range stops {
+			if !yield(&stops[i]) {
+				return
+			}
+		}
 	}
-	player := p.Player(rules)
-	player.SetUp(p.SetUp)
-	for _, mv := range p.Drill {
-		player.Make(mv)
-	}
-	return player.Play()
-}
-
-// Player has the Rollout before all moves.
-func (p Plan) Player(rules rollouts.Rules) *rollouts.Player {
-	out := rollouts.NewPlayer(rules, p.Spec)
-	if p.Found != nil {
-		out = rollouts.ResumePlayer(rules, p.Spec, *p.Found)
-	}
-	if p.Prompt {
-		out.Machine.Prompt()
-	}
-	return out
-}
-
-// is says whether that is the ReplicaSet of a version.
-func (p Plan) is(v *series.View, version string) bool {
-	if p.Hashes == nil {
-		return rollback.IsVersion(v, version)
-	}
-	return v.Metadata.Labels[hashLabel] == p.Hashes[version] && v.Spec.Replicas != nil
-}
-
-// step names the step of the script in which a move of the drill is made.
-func (p Plan) step(i int) string {
-	if len(p.Titles) > 0 {
-		return p.Titles[i]
-	}
-	return fmt.Sprintf("%d: %s", i+1, p.Drill[i])
 }
 
 // Drilled is the part of the run that claims speak of.
-func (p Plan) Drilled() series.Window { return series.Window{From: p.step(0), To: StepQuiet} }
+func (p *Plan) Drilled() series.Window {
+	if len(p.Stops) == 0 {
+		return During(StepQuiet)
+	}
+	return series.Window{From: p.Stops[0].Title, To: StepQuiet}
+}
+
+// During is the time of one step.
+func During(step string) series.Window { return series.Window{From: step, To: step} }
 
 // number of a version, as series have it: 1 for v1; 0 for none and for one that the plan
 // does not know.
-func (p Plan) number(version string) int { return slices.Index(p.Versions, version) + 1 }
+func (p *Plan) number(version string) int { return slices.Index(p.Versions, version) + 1 }
 
-// blueGreen says which strategy it is.
-func (p Plan) blueGreen() bool { return p.Spec.BlueGreen != nil }
+func (p *Plan) blueGreen() bool { return p.Spec.BlueGreen != nil }
 
-// basic says that it is a canary without traffic routing: its pods are the weights.
-func (p Plan) basic() bool { return !p.blueGreen() && p.Spec.Routing == rollouts.RoutingNone }
+// Basic says that it is a canary without traffic routing: its pods are the weights.
+func (p *Plan) Basic() bool { return !p.blueGreen() && p.Spec.Routing == rollouts.RoutingNone }
+
+// BySubsets says whether traffic is routed by the subsets of a DestinationRule.
+func (p *Plan) BySubsets() bool { return p.Spec.Routing == rollouts.RoutingSubsets }
+
+// targets are the versions that the canary's and the stable Service or subset lead to.
+func (p *Plan) targets(r *rollouts.Row) rollouts.Subsets {
+	if p.BySubsets() {
+		return r.Subsets
+	}
+	return rollouts.Subsets{Canary: r.CanaryService, Stable: r.StableService}
+}
 
 // header says whether a step makes or removes a managed route.
-func (p Plan) header() bool {
+func (p *Plan) header() bool {
 	return slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Header != "" })
 }
 
-// Expected is how long the script takes: each move some passes and half a second in
-// which the Rollout is at rest, and the times that have to pass.
-func (p Plan) Expected() time.Duration {
-	const setUp, move, end = 4 * time.Second, 900 * time.Millisecond, 3 * time.Second
-	d := setUp + end + p.Quiet
-	for _, mv := range slices.Concat(p.SetUp, p.Drill) {
-		d += move
-		if mv.Act == rollouts.ActElapse {
-			d += time.Duration(mv.Count) * time.Second
+// Expected is how long the script takes: each move some passes and a while in which the
+// Rollout is at rest, and the times that have to pass.
+func (p *Plan) Expected() time.Duration {
+	const beginAndEnd, pod, move = 6 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond
+	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 come together
+	for stop := range p.all {
+		if d += p.lasts(stop.Move); stop.Title != title {
+			d, title = d+move, stop.Title
+		} else if p.Ramp == 0 {
+			d += pod
 		}
 	}
 	return d
 }
 
-// Check refuses a plan whose set-up does not end with every pod where it belongs, or that
-// leaves the controller no rest, on a version; and a quiet period that shows nothing.
-func (p Plan) Check(version string, quiet scenario.Duration) error {
-	if quiet < scenario.Duration(5*time.Second) || quiet > scenario.Duration(time.Hour) {
-		return scenario.Refuse("quiet", "expected 5s, which show that nothing follows, to 1h, got %s", quiet)
+// lasts is how long a move takes by itself.
+func (p *Plan) lasts(mv rollouts.Move) time.Duration {
+	switch mv.Act {
+	case rollouts.ActElapse:
+		return time.Duration(mv.Count) * time.Second
+	case rollouts.ActReady:
+		return p.Ramp
 	}
-	rules, _ := rollouts.RulesFor(version)
-	play := p.Play(rules)
-	if play.Restless != "" {
-		return scenario.Refuse("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, play.Restless)
+	return 0
+}
+
+// Rests refuses a plan whose set-up does not end with a promotion, or that leaves the
+// controller no rest; and a quiet period that shows nothing.
+func (p *Plan) Rests(version string) error {
+	if err := CheckQuiet(scenario.Duration(p.Quiet)); err != nil {
+		return err
 	}
-	last := p.lastDeployed()
-	if row := play.SetUp[len(play.SetUp)-1].Row; row.Stable != last || row.Current != last {
-		return scenario.Refuse("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, last)
+	for stop := range p.all {
+		if stop.Row.Pass < 0 {
+			return scenario.Refuse("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
+		}
+	}
+	if p.Start.Stable != p.Start.Current {
+		return scenario.Refuse("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, p.Start.Current)
 	}
 	return nil
 }
 
-// lastDeployed is the version that the set-up deploys last.
-func (p Plan) lastDeployed() string {
-	last := ""
-	for _, mv := range p.SetUp {
-		if mv.Act == rollouts.ActDeploy {
-			last = mv.Version
-		}
+// CheckQuiet refuses a quiet period that shows nothing.
+func CheckQuiet(quiet scenario.Duration) error {
+	if quiet.Std() < 5*time.Second || quiet.Std() > time.Hour {
+		return scenario.Refuse("quiet", "expected 5s, which show that nothing follows, to 1h, got %s", quiet)
 	}
-	return last
+	return nil
+}
+
+// CheckMinPods refuses a floor with which a release never brings the Rollout up.
+func (on Setting) CheckMinPods(minPods, replicas int) error {
+	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
+		return scenario.Refuse("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", minPods, replicas, on.Version)
+	}
+	return nil
+}
+
+// Set is a parameter as a spec has it, nil where it is -1.
+func Set(n int) *int {
+	if n < 0 {
+		return nil
+	}
+	return &n
 }

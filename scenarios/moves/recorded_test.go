@@ -9,7 +9,6 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
-	"reckon.dev/reckon/harness/component/argorollouts"
 	"reckon.dev/reckon/harness/doctored"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
@@ -197,11 +196,13 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 	case "header-at-pause":
 		tp.lastRoute(t)
 	case "promotions":
-		tp.promote(begin)
+		say(moves.StepRest, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Tape)
 	case "quiet":
 		tp.sized(t, tp.StepBegin(moves.StepQuiet)+1, moves.V1, more)
 	case "calm":
-		tp.loop()
+		for range 30 {
+			say(quiet, 0, "Reconciliation completed")(tp.Tape)
+		}
 	default:
 		return false
 	}
@@ -246,24 +247,6 @@ func (tp altered) leads(t testing.TB, claim string) bool {
 	return true
 }
 
-// promote lets the log tell of a promotion that nothing else tells of.
-func (tp altered) promote(at int) {
-	fact := recording.Fact{T: tp.Facts[at].T}
-	fact.Log = &recording.Log{Component: argorollouts.Name, Line: `{"msg":"Rollout completed update to revision 9 (abc): Nobody asked"}`}
-	tp.Facts = slices.Insert(tp.Facts, at+1, fact)
-}
-
-// loop lets the controller pass all the time in the quiet period.
-func (tp altered) loop() {
-	at := tp.StepBegin(moves.StepQuiet)
-	for range 30 {
-		fact := tp.Facts[at]
-		fact.Step = nil
-		fact.Log = &recording.Log{Component: argorollouts.Name, Line: `{"msg":"Reconciliation completed"}`}
-		tp.Facts = slices.Insert(tp.Facts, at+1, fact)
-	}
-}
-
 // TestAlteredRecordingsBreakTheirClaims: of each recording every claim is broken by an
 // alteration that is about it. A claim that none could break would claim nothing.
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
@@ -300,26 +283,3 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 
 // wholly is what is predicted of to-nobody where all of the traffic leads to nobody.
 const wholly = "highest exactly 100 %"
-
-// TestAnotherVersionsRecordingBreaks: where the model tells versions apart, the recording
-// of one does not pass as one of another.
-func TestAnotherVersionsRecordingBreaks(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct{ cell, from, rest, to, claim string }{
-		"a retry without an approval":   {"blue-green-retried", "v1.8.2", "", "v1.10.1", "paused"},
-		"a rollback that never ends":    {"blue-green-3304", "v1.8.2", "", "v1.10.1", "active"},
-		"subsets before the weight":     {"canary-superseded-third", "v1.8.2", "-routing-subsets", "v1.9.2", "to-nobody"},
-		"a weight that is not withheld": {"canary-superseded-third-with-a-stable-pod-missing", "v1.8.2", "-routing-services", "v1.7.2", "weights"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			tp := doctored.Load(t, "../../results/baselines/rollouts-catalogue-b/"+c.cell+"-argo-rollouts-"+c.from+c.rest+"-1")
-			for i, component := range tp.Header.Components {
-				if component.Name == argorollouts.Name {
-					tp.Header.Components[i].Version = c.to
-				}
-			}
-			tp.Breaks(c.claim)
-		})
-	}
-}

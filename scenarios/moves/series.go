@@ -2,243 +2,219 @@ package moves
 
 import (
 	"encoding/json"
+	"hash/fnv"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/component/argorollouts"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/harness/stage"
 )
 
-// Series names. Versions are numbers: 1 is v1, 0 none.
+// Resources that the series are read from.
 const (
-	Wanted     = "wanted"        // spec.replicas
-	Total      = "total"         // wanted pods of all versions together
-	Stable     = "stable"        // the stable version
-	Current    = "current"       // the version that is wanted
-	Paused     = "paused"        // 1 while the status has a pause condition
-	Abort      = "abort"         // status.abort
-	Index      = "index"         // status.currentStepIndex
-	Phase      = "phase"         // status.phase
-	Active     = "active"        // the version that the active Service selects
-	Preview    = "preview"       // the version that the preview Service selects
-	Weight     = "weight"        // canary weight of the VirtualService, percent
-	Second     = "weight-second" // that of the second one
-	Header     = "header"        // 1 while the VirtualService has the managed route
-	CanaryTo   = "canary"        // the version that the canary Service or subset leads to
-	StableTo   = "stable-to"     // the version that the stable one leads to
-	Completed  = "completed"     // log: reason of a completed update
-	Events     = "events"        // log: messages of the controller's events
-	Writes     = "writes"        // log: what the controller wrote
-	Reconciles = "reconciles"    // log: passes
-	Switches   = "switches"      // log: selectors that the controller moved
-	Logged     = "logged"        // log: any line
-	Alive      = "alive"         // CPU seconds of the controller
+	Rollouts         = "rollouts.argoproj.io"
+	ReplicaSets      = "replicasets.apps"
+	Services         = "services"
+	VirtualServices  = "virtualservices.networking.istio.io"
+	DestinationRules = "destinationrules.networking.istio.io"
+)
 
-	Overload = "overload"  // load on each available pod of the busiest version, in units of its fair share
-	Missing  = "missing"   // pods that the versions with traffic lack
-	Nobody   = "to-nobody" // percent of the traffic that leads to a version without an available pod
+// Series names; definitions says what they are. Versions are numbers: 1 is v1, 0 none.
+const (
+	Wanted     = "wanted"
+	Total      = "total"
+	Stable     = "stable"
+	Current    = "current"
+	Promoted   = "promoted"
+	Paused     = "paused"
+	Abort      = "abort"
+	Index      = "index"
+	Phase      = "phase"
+	Active     = "active"
+	Preview    = "preview"
+	Weight     = "weight"
+	Second     = "weight-second"
+	Header     = "header"
+	CanaryTo   = "canary"
+	StableTo   = "stable-to"
+	Completed  = "completed"
+	Aborted    = "aborted"
+	Events     = "events"
+	Writes     = "writes"
+	Reconciles = "reconciles"
+	Switches   = "switches"
+	Logged     = "logged"
+	Alive      = "alive"
 )
 
 // Size and Available name the series of one version's ReplicaSet.
 func Size(version string) string      { return "size." + version }
 func Available(version string) string { return "available." + version }
 
-func hashOf(version string) string { return "hash." + version }
+// modelled is what a row of the model says of a series.
+func (p *Plan) modelled(of string) func(rollouts.Row) int {
+	kind, version, _ := strings.Cut(of, ".")
+	value := inRows[kind]
+	return func(r rollouts.Row) int { return value(p, r, version) }
+}
 
-// leads are the series of hashes that something leads to.
-const (
-	stableHash  = "hash-stable"
-	currentHash = "hash-current"
-	activeHash  = "hash-active"
-	previewHash = "hash-preview"
-	canaryTo    = "hash-canary"
-	stableTo    = "hash-stable-to"
-)
+var inRows = map[string]func(p *Plan, r rollouts.Row, version string) int{
+	"size":      func(_ *Plan, r rollouts.Row, v string) int { return r.Size[v] },
+	"available": func(_ *Plan, r rollouts.Row, v string) int { return r.Available[v] },
+	Wanted:      func(_ *Plan, r rollouts.Row, _ string) int { return r.Replicas },
+	Weight:      func(_ *Plan, r rollouts.Row, _ string) int { return r.Weight },
+	Second:      func(_ *Plan, r rollouts.Row, _ string) int { return r.Second },
+	Index:       func(_ *Plan, r rollouts.Row, _ string) int { return r.Index },
+	Paused:      func(_ *Plan, r rollouts.Row, _ string) int { return one(r.Paused) },
+	Abort:       func(_ *Plan, r rollouts.Row, _ string) int { return one(r.Abort) },
+	Header:      func(_ *Plan, r rollouts.Row, _ string) int { return one(r.Header) },
+	Promoted:    func(_ *Plan, r rollouts.Row, _ string) int { return one(r.Stable == r.Current) },
+	Stable:      func(p *Plan, r rollouts.Row, _ string) int { return p.number(r.Stable) },
+	Active:      func(p *Plan, r rollouts.Row, _ string) int { return p.number(r.Active) },
+	Preview:     func(p *Plan, r rollouts.Row, _ string) int { return p.number(r.Preview) },
+	CanaryTo:    func(p *Plan, r rollouts.Row, _ string) int { return p.number(p.targets(&r).Canary) },
+	StableTo:    func(p *Plan, r rollouts.Row, _ string) int { return p.number(p.targets(&r).Stable) },
+}
 
 // hashLabel is what the controller tells the pods of two versions apart by.
 const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
 
-// Definitions are the series of a plan.
-func (p Plan) Definitions() []series.Definition {
+// Wrote matches the lines in which the controller says what it wrote.
+const Wrote = `"msg":"((?:Patched: |Patched conditions|Switched selector|Scaled (?:up|down) ReplicaSet|Set '|Removed '|Created ReplicaSet|Updating replica set)[^"{]*)`
+
+// definitions are the series of every plan.
+func (p *Plan) definitions() []series.Definition {
 	defs := []series.Definition{
-		rollback.OfRollout(Wanted, "spec.replicas", func(v *series.View) (series.Value, bool) {
-			if v.Spec.Replicas == nil {
-				return series.Value{}, false
-			}
-			return series.Number(float64(*v.Spec.Replicas)), true
+		OfRollout(Wanted, "spec.replicas", func(v *series.View) (series.Value, bool) { return count(v.Spec.Replicas), v.Spec.Replicas != nil }),
+		OfRollout(Index, "status.currentStepIndex", func(v *series.View) (series.Value, bool) { return count(v.Status.CurrentStepIndex), true }),
+		OfRollout(Paused, "1 while the status has a pause condition", func(v *series.View) (series.Value, bool) { return Truth(len(v.Status.PauseConditions) > 0), true }),
+		OfRollout(Abort, "status.abort", func(v *series.View) (series.Value, bool) { return Truth(v.Status.Abort), true }),
+		OfRollout(Phase, "status.phase", func(v *series.View) (series.Value, bool) { return series.Text(v.Status.Phase), v.Status.Phase != "" }),
+		OfRollout(Promoted, "1 when the wanted ReplicaSet is the stable one", func(v *series.View) (series.Value, bool) {
+			return Truth(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 		}),
-		rollback.OfRollout(Paused, "1 while the status has a pause condition", func(v *series.View) (series.Value, bool) {
-			return rollback.Truth(len(v.Status.PauseConditions) > 0), true
-		}),
-		rollback.OfRollout(Abort, "status.abort", func(v *series.View) (series.Value, bool) { return rollback.Truth(v.Status.Abort), true }),
-		rollback.OfRollout(Phase, "status.phase", func(v *series.View) (series.Value, bool) { return series.Text(v.Status.Phase), v.Status.Phase != "" }),
-		rollback.OfRollout(stableHash, "hash of the stable version, as a number", func(v *series.View) (series.Value, bool) { return digest(v.Status.StableRS), true }),
-		rollback.OfRollout(currentHash, "hash of the wanted version, as a number", func(v *series.View) (series.Value, bool) {
-			return digest(v.Status.CurrentPodHash), true
-		}),
-		rollback.OfLog(Completed, "reason of a completed update", `"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
-		rollback.OfLog(Events, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
-		rollback.OfLog(Writes, "what the controller wrote", rollback.Wrote),
-		rollback.OfLog(Reconciles, "passes", `"msg":"(Reconciliation completed)"`),
-		rollback.OfLog(Switches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
-		rollback.OfLog(Logged, "lines of the controller's log", `^.`),
+		OfLog(Completed, "reason of a completed update", `"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
+		OfLog(Aborted, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
+		OfLog(Events, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
+		OfLog(Writes, "what the controller wrote", Wrote),
+		OfLog(Reconciles, "passes", `"msg":"(Reconciliation completed)"`),
+		OfLog(Switches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
+		OfLog(Logged, "lines of the controller's log", `^.`),
 		{Name: Alive, Unit: "s", Doc: "CPU seconds of the controller", Sample: &series.FromSample{Series: "process_cpu_seconds_total"}},
 	}
+	size := func(v *series.View) series.Value { return count(v.Spec.Replicas) }
 	for _, v := range p.Versions {
-		defs = append(defs, p.ofVersion(Size(v), v, "spec.replicas", func(v *series.View) float64 { return float64(*v.Spec.Replicas) }),
-			p.ofVersion(Available(v), v, "status.availableReplicas", func(v *series.View) float64 { return float64(v.Status.AvailableReplicas) }),
-			p.ofVersion(hashOf(v), v, "hash, as a number,", func(v *series.View) float64 { return digest(v.Metadata.Labels[hashLabel]).Num }))
+		defs = append(defs, p.ofSets(Size(v), "spec.replicas of "+v, v, size),
+			p.ofSets(Available(v), "status.availableReplicas of "+v, v, func(v *series.View) series.Value { return count(&v.Status.AvailableReplicas) }),
+			p.ofSets("hash."+v, "hash, as a number, of "+v, v, func(v *series.View) series.Value { return digest(v.Metadata.Labels[hashLabel]) }))
 	}
-	defs = append(defs, series.Definition{Name: Total, Unit: "pods", Doc: "wanted pods of all versions", Sum: &series.SumOfObjects{
-		Resource: rollback.ReplicaSets, Value: sizeOf,
-	}}, p.versionOf(Stable, "the stable version", stableHash), p.versionOf(Current, "the wanted version", currentHash))
+	return slices.Concat(append(defs, p.ofSets(Total, "wanted pods of all versions", "", size)),
+		p.versionOf(Stable, "the stable version", Rollouts, func(v *series.View) (string, bool) { return v.Status.StableRS, true }),
+		p.versionOf(Current, "the wanted version", Rollouts, func(v *series.View) (string, bool) { return v.Status.CurrentPodHash, true }),
+		p.routed())
+}
+
+// routed are the series of where the traffic goes.
+func (p *Plan) routed() []series.Definition {
+	names := p.names()
+	to := func(name, role, service, subset string) []series.Definition {
+		if p.BySubsets() {
+			return p.versionOf(name, "the version that the "+role+" subset leads to", DestinationRules, func(v *series.View) (string, bool) { return inSubset(v, subset) })
+		}
+		return p.versionOf(name, "the version that the "+role+" Service leads to", Services, func(v *series.View) (string, bool) { return selected(v), v.Metadata.Name == service })
+	}
 	switch {
 	case p.blueGreen():
-		return append(defs, p.blueGreenDefinitions()...)
-	case p.basic():
-		return append(append(defs, stepIndex()), p.loads()...)
+		return append(to(Active, "active", names.active, ""), to(Preview, "preview", names.preview, "")...)
+	case p.Basic():
+		return nil
 	}
-	return append(defs, p.canaryDefinitions()...)
-}
-
-func (p Plan) blueGreenDefinitions() []series.Definition {
-	defs := []series.Definition{selects(activeHash, p.names().active), selects(previewHash, p.names().preview),
-		p.versionOf(Active, "the version that the active Service selects", activeHash),
-		p.versionOf(Preview, "the version that the preview Service selects", previewHash)}
-	return append(defs, p.loads(Active)...)
-}
-
-func stepIndex() series.Definition {
-	return rollback.OfRollout(Index, "status.currentStepIndex", func(v *series.View) (series.Value, bool) {
-		if v.Status.CurrentStepIndex == nil { // there are no steps
-			return series.Number(0), true
-		}
-		return series.Number(float64(*v.Status.CurrentStepIndex)), true
-	})
-}
-
-func (p Plan) canaryDefinitions() []series.Definition {
-	names := p.names()
 	defs := []series.Definition{
-		stepIndex(),
-		{Name: Weight, Unit: "%", Doc: "canary weight of the VirtualService", Object: &series.FromObject{Resource: rollback.VirtualServices, Value: names.weight(names.virtualService, p.Spec.Routing)}},
+		{Name: Weight, Unit: "%", Doc: "canary weight of the VirtualService", Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightIn(names.virtualService)}},
+		{Name: Second, Unit: "%", Doc: "canary weight of the second VirtualService", Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightIn(names.second)}},
+		{Name: Header, Doc: "1 while the VirtualService has the managed route", Object: &series.FromObject{Resource: VirtualServices, Value: func(v *series.View) (series.Value, bool) {
+			return Truth(hasHeader(v)), v.Metadata.Name == names.virtualService
+		}}},
 	}
 	if names.ingress != "" {
-		defs[1] = series.Definition{Name: Weight, Unit: "%", Doc: "canary weight in the Rollout's status", Object: &series.FromObject{Resource: rollback.Rollouts, Value: statusWeight}}
+		defs = []series.Definition{StatusWeight(Weight)}
 	}
-	if p.Spec.SecondService {
-		defs = append(defs, series.Definition{Name: Second, Unit: "%", Doc: "canary weight of the second VirtualService",
-			Object: &series.FromObject{Resource: rollback.VirtualServices, Value: names.weight(names.second, p.Spec.Routing)}})
-	}
-	if p.header() {
-		defs = append(defs, series.Definition{Name: Header, Doc: "1 while the VirtualService has the managed route",
-			Object: &series.FromObject{Resource: rollback.VirtualServices, Value: func(v *series.View) (series.Value, bool) {
-				return rollback.Truth(hasHeader(v)), v.Metadata.Name == names.virtualService
-			}}})
-	}
-	if p.subsets() {
-		defs = append(defs, inSubset(canaryTo, names.canarySubset), inSubset(stableTo, names.stableSubset))
-	} else {
-		defs = append(defs, selects(canaryTo, names.canary), selects(stableTo, names.stable))
-	}
-	defs = append(defs, p.versionOf(CanaryTo, "the version that the canary "+p.target()+" leads to", canaryTo),
-		p.versionOf(StableTo, "the version that the stable "+p.target()+" leads to", stableTo))
-	return append(defs, p.loads(StableTo, CanaryTo, Weight)...)
+	return slices.Concat(defs, to(CanaryTo, "canary", names.canary, names.canarySubset), to(StableTo, "stable", names.stable, names.stableSubset))
 }
 
-// target is what a weight leads to.
-func (p Plan) target() string {
-	if p.subsets() {
-		return "subset"
-	}
-	return "Service"
+// StatusWeight is the canary weight that the controller has noted.
+func StatusWeight(name string) series.Definition {
+	out := OfRollout(name, "canary weight in the Rollout's status", func(v *series.View) (series.Value, bool) { return count(&v.Status.Canary.Weights.Canary.Weight), true })
+	out.Unit = "%"
+	return out
 }
 
-// loads are the series of the guards: over the version that gets all of the traffic, over
-// two with a weight between them, or over the available pods of all.
-func (p Plan) loads(to ...string) []series.Definition {
-	inputs := append([]string{Wanted}, to...)
+// WeightIn reads the canary weight off the VirtualService of a name.
+func (p *Plan) WeightIn(name string) func(*series.View) (series.Value, bool) {
+	names := p.names()
+	return func(v *series.View) (series.Value, bool) {
+		for _, http := range v.Spec.HTTP {
+			for _, r := range http.Route {
+				canary := p.BySubsets() && r.Destination.Subset == names.canarySubset || !p.BySubsets() && r.Destination.Host == names.canary
+				if canary && http.Name == names.route && v.Metadata.Name == name {
+					return series.Number(float64(r.Weight)), true
+				}
+			}
+		}
+		return series.Value{}, false
+	}
+}
+
+// versionOf are the series of a hash in an object, and of the version that has it.
+func (p *Plan) versionOf(name, doc, resource string, hash func(*series.View) (string, bool)) []series.Definition {
+	inputs := []string{"hash-" + name}
 	for _, v := range p.Versions {
-		inputs = append(inputs, Available(v))
-	}
-	of := func(value func(load) float64) func([]float64) float64 {
-		return func(in []float64) float64 { return value(p.load(in, len(to))) }
+		inputs = append(inputs, "hash."+v)
 	}
 	return []series.Definition{
-		derived(Overload, "x", "load on each available pod of the busiest version, in units of its fair share", of(load.overload), inputs...),
-		derived(Missing, "pods", "pods that the versions with traffic lack", of(load.missing), inputs...),
-		derived(Nobody, "%", "traffic that leads to a version without an available pod", of(load.nobody), inputs...),
+		{Name: inputs[0], Doc: "hash, as a number, of " + doc, Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
+			text, ok := hash(v)
+			return digest(text), ok
+		}}},
+		Derived(name, "", doc+" (1 = v1, 0 = none)", func(in []float64) float64 { return min(in[0], float64(slices.Index(in[1:], in[0])+1)) }, inputs...),
 	}
 }
 
-// load makes sense of the inputs of a series of loads.
-func (p Plan) load(in []float64, targets int) load {
-	l := load{replicas: in[0], share: make([]float64, len(p.Versions)), available: in[1+targets:]}
-	give := func(version, percent float64) {
-		if i := int(version) - 1; i >= 0 && i < len(l.share) {
-			l.share[i] += percent
+// ofSets is read off the ReplicaSet of a version, 0 while there is none; or off those of all.
+func (p *Plan) ofSets(name, doc, version string, value func(*series.View) series.Value) series.Definition {
+	return series.Definition{Name: name, Unit: "pods", Doc: doc, Sum: &series.SumOfObjects{Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
+		is := v.Spec.Template.Metadata.Labels[stage.VersionLabel] == version
+		if p.Hashes != nil {
+			is = v.Metadata.Labels[hashLabel] == p.Hashes[version]
 		}
-	}
-	switch targets {
-	case 0:
-		l.spread()
-	case 1:
-		give(in[1], 100)
-	default:
-		give(in[1], 100-in[3])
-		give(in[2], in[3])
-	}
-	return l
+		return value(v).Num, v.Spec.Replicas != nil && (is || version == "")
+	}}}
 }
 
-// versionOf turns a hash into the number of a version.
-func (p Plan) versionOf(name, doc, hash string) series.Definition {
-	inputs := []string{hash}
-	for _, v := range p.Versions {
-		inputs = append(inputs, hashOf(v))
-	}
-	return derived(name, "", doc+" (1 = v1, 0 = none)", func(in []float64) float64 {
-		if in[0] == 0 {
-			return 0
-		}
-		return float64(slices.Index(in[1:], in[0]) + 1)
-	}, inputs...)
+// OfRollout is a series of the Rollout.
+func OfRollout(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Rollouts, Value: value}}
+}
+
+// OfLog is a series of the controller's log lines that match the expression.
+func OfLog(name, doc, expression string) series.Definition {
+	return series.Definition{Name: name, Doc: doc, Log: &series.FromLog{Component: argorollouts.Name, Match: regexp.MustCompile(expression)}}
+}
+
+// Derived is a series that is computed from others.
+func Derived(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
+	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
 }
 
 // hasHeader says whether a VirtualService has the managed route.
 func hasHeader(v *series.View) bool {
 	return slices.ContainsFunc(v.Spec.HTTP, func(r series.HTTPRoute) bool { return r.Name == HeaderRoute })
-}
-
-func derived(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
-	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
-}
-
-// ofVersion is read off the ReplicaSet of a version; 0 while there is none.
-func (p Plan) ofVersion(name, version, doc string, value func(*series.View) float64) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc + " of " + version, Sum: &series.SumOfObjects{
-		Resource: rollback.ReplicaSets, Value: func(v *series.View) (float64, bool) {
-			if !p.is(v, version) {
-				return 0, false
-			}
-			return value(v), true
-		},
-	}}
-}
-
-func sizeOf(v *series.View) (float64, bool) {
-	if v.Spec.Replicas == nil {
-		return 0, false
-	}
-	return float64(*v.Spec.Replicas), true
-}
-
-// selects is the hash in a Service's selector, 0 while the controller has not written any.
-func selects(name, service string) series.Definition {
-	return series.Definition{Name: name, Doc: "hash that " + service + " selects, as a number", Object: &series.FromObject{
-		Resource: rollback.Services, Value: func(v *series.View) (series.Value, bool) { return digest(selected(v)), v.Metadata.Name == service },
-	}}
 }
 
 // selected is the hash in the selector of a Service, empty if there is none.
@@ -250,18 +226,45 @@ func selected(v *series.View) string {
 	return selector[hashLabel]
 }
 
-// inSubset is the hash in a subset of the DestinationRule.
-func inSubset(name, subset string) series.Definition {
-	return series.Definition{Name: name, Doc: "hash of the subset " + subset + ", as a number", Object: &series.FromObject{
-		Resource: rollback.DestinationRules, Value: func(v *series.View) (series.Value, bool) {
-			i := slices.IndexFunc(v.Spec.Subsets, func(s series.Subset) bool { return s.Name == subset })
-			if i < 0 {
-				return series.Value{}, false
-			}
-			return digest(v.Spec.Subsets[i].Labels[hashLabel]), true
-		},
-	}}
+// inSubset is the hash in a subset of a DestinationRule, and whether that has the subset.
+func inSubset(v *series.View, subset string) (string, bool) {
+	for _, s := range v.Spec.Subsets {
+		if s.Name == subset {
+			return s.Labels[hashLabel], true
+		}
+	}
+	return "", false
 }
 
-// digest is a hash as a value of a series.
-func digest(hash string) series.Value { return series.Number(float64(rollback.Digest(hash))) }
+// Progressing is the reason of a Rollout's condition of that name, empty without one.
+func Progressing(v *series.View) string {
+	for _, c := range v.Status.Conditions {
+		if c.Type == "Progressing" {
+			return c.Reason
+		}
+	}
+	return ""
+}
+
+// digest makes a number of a hash, as series are computed from numbers; 0 of none.
+func digest(hash string) series.Value {
+	if hash == "" {
+		return series.Number(0)
+	}
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(hash))
+	return series.Number(float64(h.Sum32()))
+}
+
+// count is a field as a value, 0 where it is not set.
+func count(n *int) series.Value { return series.Number(float64(ptr.Deref(n, 0))) }
+
+// Truth is 1 or 0.
+func Truth(b bool) series.Value { return series.Number(float64(one(b))) }
+
+func one(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}

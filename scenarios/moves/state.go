@@ -3,135 +3,109 @@ package moves
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
-	"strconv"
 	"strings"
+
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/harness/stage"
-	"reckon.dev/reckon/scenarios/rollback"
 )
 
 // A state is what the objects of the drill say, as far as a stop of the model does too.
 type state struct {
-	rollout   series.View
-	sets      map[string]series.View // by version
-	versions  map[string]string      // by hash
-	weights   map[string]int         // by VirtualService
-	header    bool
-	selectors map[string]string // hash by Service
-	subsets   map[string]string // hash by subset
+	rollout  series.View
+	sets     map[string]series.View // by version
+	versions map[string]string      // by hash
+	routes   rollouts.World
 }
 
 // now is the state as it was recorded last.
-func (s *script) now() state {
-	out := state{weights: map[string]int{}, sets: map[string]series.View{}, versions: map[string]string{}, selectors: map[string]string{}, subsets: map[string]string{}}
-	s.each(rollback.Rollouts, func(v series.View) { out.rollout = v })
-	s.each(rollback.ReplicaSets, func(v series.View) {
-		version := v.Spec.Template.Metadata.Labels[stage.VersionLabel]
-		if v.Metadata.Labels[hashLabel] == "" { // is that of a Deployment which the Rollout refers to
-			return
-		}
-		out.sets[version] = v
-		out.versions[v.Metadata.Labels[hashLabel]] = version
-	})
-	s.each(rollback.Services, func(v series.View) { out.selectors[v.Metadata.Name] = selected(&v) })
-	s.each(rollback.DestinationRules, func(v series.View) {
-		for _, subset := range v.Spec.Subsets {
-			out.subsets[subset.Name] = subset.Labels[hashLabel]
+func (s *Script) now() state {
+	out := state{sets: map[string]series.View{}, versions: map[string]string{}}
+	s.Each(Rollouts, func(v *series.View) { out.rollout = *v })
+	s.Each(ReplicaSets, func(v *series.View) {
+		if hash := v.Metadata.Labels[hashLabel]; hash != "" { // else that of a Deployment which the Rollout refers to
+			out.versions[hash] = v.Spec.Template.Metadata.Labels[stage.VersionLabel]
+			out.sets[out.versions[hash]] = *v
 		}
 	})
-	s.each(rollback.VirtualServices, func(v series.View) {
-		if weight, ok := s.names().weight(v.Metadata.Name, s.Spec.Routing)(&v); ok {
-			out.weights[v.Metadata.Name] = int(weight.Num)
-		}
-		out.header = out.header || hasHeader(&v)
-	})
+	out.routes.Status.Weights.Canary = out.rollout.Status.Canary.Weights.Canary.Weight
+	s.Route(&out.routes, s.Each, func(hash string) string { return out.versions[hash] })
 	return out
 }
 
-// each gives every object of a resource in the run's namespace.
-func (s *script) each(resource string, yield func(series.View)) {
-	for _, o := range s.stage.Recorder.Objects(resource, s.stage.Namespace) {
+// Each gives every object of a resource in the run's namespace, as it was recorded last.
+func (s *Script) Each(resource string, yield func(*series.View)) {
+	for _, o := range s.Stage.Recorder.Objects(resource, s.Stage.Namespace) {
 		var v series.View
 		if o.Change != recording.Deleted && json.Unmarshal(o.Body, &v) == nil {
-			yield(v)
+			yield(&v)
 		}
 	}
 }
 
-// differs says in what the state is not yet that of the stop, in a few words; empty if it
-// is.
-func (st state) differs(p Plan, want rollouts.Row) string {
-	var out []string
-	names := p.names()
-	note := func(what string, got, want any) {
-		if got != want {
-			out = append(out, fmt.Sprintf("%s is %v, not %v", what, got, want))
-		}
+// differences are what is not yet as it is awaited, each in a few words.
+type differences []string
+
+func (d *differences) note(what string, got, want any) {
+	if got != want {
+		*d = append(*d, fmt.Sprintf("%s is %v, not %v", what, got, want))
 	}
-	note("generation", observed(st.rollout), st.rollout.Metadata.Generation)
-	note("current", st.versions[st.rollout.Status.CurrentPodHash], want.Current)
-	note("stable", st.versions[st.rollout.Status.StableRS], want.Stable)
-	note("paused", len(st.rollout.Status.PauseConditions) > 0, want.Paused)
-	note("abort", st.rollout.Status.Abort, want.Abort)
-	available := 0
-	for _, version := range slices.Sorted(maps.Keys(want.Size)) {
-		available += want.Available[version]
-		rs, size := st.sets[version], 0
-		if rs.Spec.Replicas != nil {
-			size = *rs.Spec.Replicas
-		}
-		note("size of "+version, size, want.Size[version])
-		note("pods of "+version, rs.Status.Replicas, want.Size[version])
-		note("available of "+version, rs.Status.AvailableReplicas, want.Available[version])
-	}
-	if p.blueGreen() {
-		note("active", st.versions[st.selectors[names.active]], want.Active)
-		note("preview", st.versions[st.selectors[names.preview]], want.Preview)
-		return strings.Join(out, ", ")
-	}
-	if !p.basic() {
-		if names.ingress != "" {
-			st.weights[names.virtualService] = st.rollout.Status.Canary.Weights.Canary.Weight
-		}
-		note("weight", st.weights[names.virtualService], want.Weight)
-		if p.Spec.SecondService {
-			note("second weight", st.weights[names.second], want.Second)
-		}
-		note("header", st.header, want.Header)
-	}
-	// Passes that failed over subsets are tried again up to 10 s later: a controller that
-	// writes nothing may not have looked yet.
-	if p.Spec.Routing == rollouts.RoutingSubsets {
-		note("subsets", rollouts.Subsets{Canary: st.versions[st.subsets[names.canarySubset]], Stable: st.versions[st.subsets[names.stableSubset]]}, want.Subsets)
-		for _, c := range st.rollout.Status.Conditions {
-			if want.Paused && c.Type == "Progressing" {
-				note("the reason of Progressing", c.Reason, rollouts.ReasonPaused)
-			}
-		}
-		if want.Err == "" {
-			note("available by the status", st.rollout.Status.AvailableReplicas, available)
-		}
-	}
-	if i := st.rollout.Status.CurrentStepIndex; i != nil {
-		note("step", *i, want.Index)
-	}
-	return strings.Join(out, ", ")
 }
 
-// observed is status.observedGeneration, a text in a Rollout; -1 if there is none.
-func observed(v series.View) int {
-	var text string
-	if json.Unmarshal(v.Status.ObservedGeneration, &text) != nil {
-		return -1
+// wants is differs of the version that is wanted alone.
+func (st state) wants(want *rollouts.Row) (d differences) {
+	d.note("current", st.versions[st.rollout.Status.CurrentPodHash], want.Current)
+	return d
+}
+
+// differs says in what the state is not yet that of a stop. While no controller runs only pods
+// are waited for.
+func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
+	want, status := &stop.Row, &st.rollout.Status
+	for _, version := range p.Versions {
+		rs := st.sets[version]
+		d.note("size of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.Size[version])
+		d.note("pods of "+version, rs.Status.Replicas, want.Size[version])
+		d.note("available of "+version, rs.Status.AvailableReplicas, want.Available[version])
 	}
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		return -1
+	if stop.Away {
+		return d
 	}
-	return n
+	d = append(d, st.wants(want)...)
+	if want.Err == "" { // else the status is not written
+		d.note("generation", strings.Trim(string(status.ObservedGeneration), `"`), fmt.Sprint(st.rollout.Metadata.Generation))
+	}
+	d.note("replicas", ptr.Deref(st.rollout.Spec.Replicas, 0), want.Replicas)
+	d.note("stable", st.versions[status.StableRS], want.Stable)
+	d.note("paused", len(status.PauseConditions) > 0, want.Paused)
+	d.note("abort", status.Abort, want.Abort)
+	d.note("step", ptr.Deref(status.CurrentStepIndex, want.Index), want.Index)
+	if p.Ramp > 0 {
+		d.note("phase", status.Phase, want.Phase)
+	}
+	// A controller that writes nothing may not have looked yet: passes that failed over subsets
+	// are tried again up to 10 s later.
+	if (p.Ramp > 0 || p.BySubsets()) && want.Err == "" {
+		d.note("available by the status", status.AvailableReplicas, want.Serving())
+	}
+	if p.BySubsets() && want.Paused {
+		d.note("the reason of Progressing", Progressing(&st.rollout), rollouts.ReasonPaused)
+	}
+	if p.Basic() {
+		return d
+	}
+	got := &st.routes
+	d.note("active", got.ActiveService.Selector, want.Active)
+	d.note("preview", got.PreviewService.Selector, want.Preview)
+	d.note("weight", got.Weight, want.Weight)
+	d.note("second weight", got.Second, want.Second)
+	d.note("header", got.Header, want.Header)
+	d.note("subsets", got.Subsets, want.Subsets)
+	if d.note("stable Service", got.StableService.Selector, want.StableService); !stop.Restless {
+		d.note("canary Service", got.CanaryService.Selector, want.CanaryService)
+	}
+	return d
 }

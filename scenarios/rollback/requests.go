@@ -1,18 +1,15 @@
 package rollback
 
 import (
-	"encoding/json"
-	"hash/fnv"
-	"slices"
 	"time"
-
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Series of runs with requests.
@@ -21,103 +18,49 @@ const (
 	Rest         = "delivered-stable" // stable weight as istiod delivered it, percent
 	Delivered    = "delivered"        // canary weight as istiod delivered it, percent
 	Meant        = "meant"            // share of the requests that is meant for v1, percent
-
-	CanaryHash = "hash.canary" // hash of what the canary Service or subset leads to, as a number
-	StableHash = "hash.stable" // of what the stable one leads to
-
-	canaryIs = "canary-is-v1" // 1 while the canary Service or subset leads to v1
-	stableIs = "stable-is-v1" // 1 while the stable one does
 )
 
-// requestDefinitions are the series of requests and of the weight on its way to them.
-func (p Params) requestDefinitions() []series.Definition {
-	defs := []series.Definition{
-		OfRollout(StatusWeight, "canary weight in the status", func(v *series.View) (series.Value, bool) {
-			return series.Number(float64(v.Status.Canary.Weights.Canary.Weight)), v.Status.CurrentPodHash != ""
-		}),
-		{Name: Rest, Unit: "%", Doc: "stable weight as istiod delivered it", Sample: &series.FromSample{
-			Series: recording.DeliveredWeight, Labels: map[string]string{"route": Route, "target": p.target(StableService, StableSubset)}, Resource: recording.Delivered,
-		}},
-		// What the stable target does not get: istiod leaves a target of weight 0 out.
-		derived(Delivered, "%", "canary weight as istiod delivered it", func(in []float64) float64 { return 100 - in[0] }, Rest),
-		TemplateHash(Old),
-	}
-	same := func(in []float64) float64 { return Truth(in[0] == in[1]).Num }
-	defs = append(defs,
-		p.CanaryTarget(),
-		p.StableTarget(),
-		derived(canaryIs, "", "1 while the canary Service or subset leads to v1", same, CanaryHash, Hash(Old)),
-		derived(stableIs, "", "1 while the stable Service or subset leads to v1", same, StableHash, Hash(Old)),
-		derived(Meant, "%", "share of the requests that is meant for v1", func(in []float64) float64 { return in[0]*in[1] + (100-in[0])*in[2] }, Delivered, canaryIs, stableIs))
-	return append(defs, series.RequestDefinitions(stage.GRPC, Old, New)...)
+// requests are those that are sent during a plan.
+type requests struct {
+	*moves.Plan
+	scenario.Requests
 }
 
-func derived(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
-	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
+// ask adds what they tell; their panels come before the others, as what users saw.
+func (k requests) ask(out *judge.Prediction, limits map[string]float64) {
+	out.Claims, out.Guards, out.Measures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
+	out.Definitions = append(out.Definitions, k.definitions()...)
+	out.Chart.Panels = append(judge.RequestPanels(stage.GRPC, k.Versions,
+		judge.Line{Series: moves.Weight, Label: "VirtualService"}, judge.Line{Series: Delivered, Label: "istiod"}), out.Chart.Panels...)
+}
+
+// definitions are the series of requests and of the weight on its way to them.
+func (k requests) definitions() []series.Definition {
+	defs := []series.Definition{
+		moves.StatusWeight(StatusWeight),
+		{Name: Rest, Unit: "%", Doc: "stable weight as istiod delivered it", Sample: &series.FromSample{
+			Series: recording.DeliveredWeight, Labels: map[string]string{"route": moves.Route, "target": k.target(moves.StableService, moves.StableSubset)}, Resource: recording.Delivered,
+		}},
+		// What the stable target does not get: istiod leaves a target of weight 0 out.
+		moves.Derived(Delivered, "%", "canary weight as istiod delivered it", func(in []float64) float64 { return 100 - in[0] }, Rest),
+		moves.Derived(Meant, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
+			return in[0]*moves.Truth(in[1] == 1).Num + (100-in[0])*moves.Truth(in[2] == 1).Num
+		}, Delivered, moves.CanaryTo, moves.StableTo),
+	}
+	return append(defs, series.RequestDefinitions(stage.GRPC, k.Versions...)...)
 }
 
 // target is what the client calls one of the two that the controller routes to.
-func (p Params) target(service, subset string) string {
-	if rollouts.Routing(p.Routing) == rollouts.RoutingServices {
+func (k requests) target(service, subset string) string {
+	if !k.BySubsets() {
 		return service
 	}
 	return subset
 }
 
-// hashLabel is what the controller tells the pods of two versions apart by.
-const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
-
-// Hash names the series of a version's hash.
-func Hash(version string) string { return "hash." + version }
-
-// TemplateHash is the hash by which the controller tells a version's pods apart, as a number.
-func TemplateHash(version string) series.Definition {
-	return replicaSet(Hash(version), version, "the template's hash, as a number,", func(v *series.View) int { return Digest(v.Metadata.Labels[hashLabel]) })
-}
-
-// CanaryTarget is the hash that the canary Service or subset leads to.
-func (p Params) CanaryTarget() series.Definition {
-	return p.leadsTo(CanaryHash, p.target(CanaryService, CanarySubset))
-}
-
-// StableTarget is the hash that the stable Service or subset leads to.
-func (p Params) StableTarget() series.Definition {
-	return p.leadsTo(StableHash, p.target(StableService, StableSubset))
-}
-
-// leadsTo is the hash in a Service's selector or in a subset's labels, as a
-// number; 0 while the controller has not written any.
-func (p Params) leadsTo(name, target string) series.Definition {
-	from := &series.FromObject{Resource: Services, Value: func(v *series.View) (series.Value, bool) {
-		var selector map[string]string
-		err := json.Unmarshal(v.Spec.Selector, &selector)
-		return series.Number(float64(Digest(selector[hashLabel]))), err == nil && v.Metadata.Name == target
-	}}
-	if rollouts.Routing(p.Routing) == rollouts.RoutingSubsets {
-		from = &series.FromObject{Resource: DestinationRules, Value: func(v *series.View) (series.Value, bool) {
-			i := slices.IndexFunc(v.Spec.Subsets, func(s series.Subset) bool { return s.Name == target })
-			if i < 0 {
-				return series.Value{}, false
-			}
-			return series.Number(float64(Digest(v.Spec.Subsets[i].Labels[hashLabel]))), true
-		}}
-	}
-	return series.Definition{Name: name, Doc: "hash that " + target + " leads to, as a number", Object: from}
-}
-
-// Digest makes a number of a hash, as series are computed from numbers.
-func Digest(hash string) int {
-	if hash == "" {
-		return 0
-	}
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(hash))
-	return int(h.Sum32())
-}
-
 // old are the requests that are meant for v1.
-func (p Params) old() judge.Aim {
-	return judge.Aim{Client: stage.GRPC, Version: Old, Targets: []string{p.target(CanaryService, CanarySubset)}}
+func (k requests) old() judge.Aim {
+	return judge.Aim{Client: stage.GRPC, Version: moves.V1, Targets: []string{k.target(moves.CanaryService, moves.CanarySubset)}}
 }
 
 // Times that the weight may take on its way, and where they are from.
@@ -137,40 +80,40 @@ const (
 
 const answerLagBasis = "0.2 s were measured between a delivery and the first answer that follows it"
 
-// requestClaims: what was decided is what was delivered, and what was delivered
+// claims: what was decided is what was delivered, and what was delivered
 // is what was answered.
-func (k key) requestClaims() []judge.Claim {
+func (k requests) claims() []judge.Claim {
 	debounce := []string{"istiod: PILOT_DEBOUNCE_AFTER 100 ms, PILOT_DEBOUNCE_MAX 10 s (pilot/pkg/features/tuning.go)"}
 	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
 	// At the promotion all of these move, and the share that is meant for v1 does not.
-	moves := []string{Delivered, canaryIs, stableIs}
+	moving := []string{Delivered, moves.CanaryTo, moves.StableTo}
 	out := []judge.Claim{
 		{
 			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
-			Check: judge.Share{Aim: k.old(), Weight: Meant, Also: moves, Propagation: answerLag, PropagationBasis: answerLagBasis, Window: Drilled},
+			Check: judge.Share{Aim: k.old(), Weight: Meant, Also: moving, Propagation: answerLag, PropagationBasis: answerLagBasis, Window: k.Drilled()},
 		},
 		{
 			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
 			Basis: append(debounce, picks...),
 			Check: judge.Agree{
-				Aim: k.old(), Status: StatusWeight, Stored: Weight, Delivered: Delivered, Meant: Meant, Also: moves,
-				Limits: judge.Limits{Write: writeLimit, Deliver: deliverLimit, Answer: answerLag}, Window: Drilled,
+				Aim: k.old(), Status: StatusWeight, Stored: moves.Weight, Delivered: Delivered, Meant: Meant, Also: moving,
+				Limits: judge.Limits{Write: writeLimit, Deliver: deliverLimit, Answer: answerLag}, Window: k.Drilled(),
 			},
 		},
 	}
-	if len(k.trace.WeightSequence()) < 2 { // nothing to deliver
+	if len(k.WeightSequence()) < 2 { // nothing to deliver
 		return out
 	}
 	return append(out, judge.Claim{
 		ID: "delivered", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
-		Check: judge.Propagated{From: Weight, To: Delivered, Within: deliverLimit, Window: Drilled},
+		Check: judge.Propagated{From: moves.Weight, To: Delivered, Within: deliverLimit, Window: k.Drilled()},
 	})
 }
 
 // short holds while v1 gets requests and has not all of its pods.
-func (k key) short() []judge.Cond {
+func (k requests) short() []judge.Cond {
 	return []judge.Cond{
-		{Series: Available(Old), Op: judge.Less, Value: series.Number(float64(k.Replicas))},
+		{Series: moves.Available(moves.V1), Op: judge.Less, Value: series.Number(float64(k.Spec.Replicas))},
 		{Series: Delivered, Op: judge.Greater, Value: series.Number(0)},
 	}
 }
@@ -178,27 +121,27 @@ func (k key) short() []judge.Cond {
 // promoted holds from the promotion of v1 until v2 has no pod.
 func promoted() []judge.Cond {
 	return []judge.Cond{
-		{Series: Promoted, Op: judge.Equal, Value: series.Number(1)},
-		{Series: Available(New), Op: judge.Greater, Value: series.Number(0)},
+		{Series: moves.Promoted, Op: judge.Equal, Value: series.Number(1)},
+		{Series: moves.Available(moves.V2), Op: judge.Greater, Value: series.Number(0)},
 	}
 }
 
 // measures are what the requests tell, before, during and after.
-func (k key) measures() []judge.Measure {
+func (k requests) measures() []judge.Measure {
 	aim := k.old()
-	during := series.Window{From: StepRollback, To: StepSettle}
+	during := series.Window{From: rollouts.LegRollback, To: rollouts.LegSettle}
 	return []judge.Measure{{
-		Title: "rollback", Client: stage.GRPC, Versions: []string{Old, New}, Busiest: 3,
+		Title: "rollback", Client: stage.GRPC, Versions: k.Versions, Busiest: 3,
 		Periods: []judge.Period{
-			{Name: "before", Window: series.Window{From: StepBefore, To: StepBefore}},
+			{Name: "before", Window: series.Window{From: stepBefore, To: stepBefore}},
 			{Name: "rollback", Window: during},
 			{Name: "while v1 is sent some and short of pods", While: k.short(), Window: during},
 			{Name: "v1 promoted, v2 still there", While: promoted(), Window: during},
-			{Name: "after", Window: series.Window{From: StepQuiet, To: StepQuiet}},
+			{Name: "after", Window: series.Window{From: moves.StepQuiet, To: moves.StepQuiet}},
 		},
 		Delays: []judge.Delay{
-			{Name: "VirtualService to istiod's delivery", From: Weight, To: Delivered, Within: deliverLimit, Window: Drilled},
-			{Name: "VirtualService to the first answer that follows it", From: Weight, Answers: &aim, Within: deliverLimit, Window: Drilled},
+			{Name: "VirtualService to istiod's delivery", From: moves.Weight, To: Delivered, Within: deliverLimit, Window: k.Drilled()},
+			{Name: "VirtualService to the first answer that follows it", From: moves.Weight, Answers: &aim, Within: deliverLimit, Window: k.Drilled()},
 		},
 	}}
 }
@@ -213,8 +156,8 @@ func requestGuardNames() map[string]string {
 	}
 }
 
-func (k key) requestGuards(limits map[string]float64) []judge.Guard {
-	errors, latency := judge.RequestGuards(stage.GRPC, requestGuardNames(), limits, errorLimit, Drilled)
+func (k requests) guards(limits map[string]float64) []judge.Guard {
+	errors, latency := judge.RequestGuards(stage.GRPC, requestGuardNames(), limits, errorLimit, k.Drilled())
 	errors.Basis = []string{"what the available pods cannot take of what is sent to them, if they cannot take it all: rate x weight/100 - available x concurrency x (1 s/work - 1), in one second"}
 	if expected, ok := k.refused(); ok {
 		errors.Expected = &expected
@@ -230,23 +173,17 @@ func (k key) requestGuards(limits map[string]float64) []judge.Guard {
 // available pods of v1 cannot take. Without a limit in the pods there is none.
 // A pod takes concurrency/work a second; where more are sent, one second of them
 // may see as many less as a pod serves at once, as it begins in their midst.
-func (k key) refused() (float64, bool) {
+func (k requests) refused() (float64, bool) {
 	if k.Concurrency == 0 || k.Work <= 0 {
 		return 0, false
 	}
 	perPod := float64(k.Concurrency) / k.Work.Std().Seconds()
 	worst := 0.0
-	for _, r := range k.trace.Rows {
-		pods, sent := float64(r.Available[Old]), float64(k.Rate)*float64(r.Weight)/100
+	for _, r := range k.Rows {
+		pods, sent := float64(r.Available[moves.V1]), float64(k.Rate)*float64(r.Weight)/100
 		if sent > pods*perPod {
 			worst = max(worst, 100*(sent-pods*(perPod-float64(k.Concurrency)))/float64(k.Rate))
 		}
 	}
 	return worst, true
-}
-
-// requestPanels come before the others: what users saw.
-func requestPanels() []judge.Panel {
-	return judge.RequestPanels(stage.GRPC, []string{Old, New},
-		judge.Line{Series: Weight, Label: "VirtualService"}, judge.Line{Series: Delivered, Label: "istiod"})
 }

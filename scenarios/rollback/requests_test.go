@@ -7,9 +7,10 @@ import (
 
 	"reckon.dev/reckon/harness/doctored"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/stage"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Recordings of real pods that real requests were sent to, on kind.
@@ -35,7 +36,7 @@ func weights(tp *doctored.Tape, target string) []int {
 // under way.
 func ramp(tp *doctored.Tape) (before, after []int) {
 	at := tp.Facts[weights(tp, "drill-canary")[0]].Sample.AtNS
-	for _, i := range tp.During(rollback.StepRamp, tp.Requests(stage.GRPC)) {
+	for _, i := range tp.During(rollouts.LegRamp, tp.Requests(stage.GRPC)) {
 		switch tr := tp.Facts[i].Traffic; {
 		case tr.ToNS < at:
 			before = append(before, i)
@@ -60,22 +61,22 @@ func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 	}{
 		"one request goes to v2 at a weight of 100": {incident, func(tp *doctored.Tape) {
 			_, after := ramp(tp)
-			tp.MoveAnswers(after[len(after)/2:][:1], rollback.Old, rollback.New, 1)
+			tp.MoveAnswers(after[len(after)/2:][:1], moves.V1, moves.V2, 1)
 		}, "share"},
 		"one request goes to v1 at a weight of 0": {incident, func(tp *doctored.Tape) {
 			before, _ := ramp(tp)
-			tp.MoveAnswers(before[:1], rollback.New, rollback.Old, 1)
+			tp.MoveAnswers(before[:1], moves.V2, moves.V1, 1)
 		}, "share"},
 		"one request goes to v2 when v2 is gone": {incident, func(tp *doctored.Tape) {
-			tp.MoveAnswers(tp.During(rollback.StepQuiet, tp.Requests(stage.GRPC))[10:11], rollback.Old, rollback.New, 1)
+			tp.MoveAnswers(tp.During(moves.StepQuiet, tp.Requests(stage.GRPC))[10:11], moves.V1, moves.V2, 1)
 		}, "share"},
 		"v1 gets ten percent instead of five": {fivePercent, func(tp *doctored.Tape) {
 			_, after := ramp(tp)
-			tp.MoveAnswers(after, rollback.New, rollback.Old, 1)
+			tp.MoveAnswers(after, moves.V2, moves.V1, 1)
 		}, "share"},
 		"v2 goes on answering for two seconds": {incident, func(tp *doctored.Tape) {
 			_, after := ramp(tp)
-			tp.MoveAnswers(after[len(after)-20:], rollback.Old, rollback.New, 20)
+			tp.MoveAnswers(after[len(after)-20:], moves.V1, moves.V2, 20)
 		}, "weights-agree"},
 		"istiod delivers a weight that nobody has written": {incident, func(tp *doctored.Tape) {
 			for _, i := range append(weights(tp, "drill-canary")[:1], weights(tp, "drill-stable")[1]) {
@@ -143,7 +144,7 @@ func TestFaultsOfTheClientAreNotBlamedOnAnybody(t *testing.T) {
 	before := tape.Verdict()
 	_, after := ramp(tape)
 	race := recording.Failure{Cause: recording.ClientRace, Target: "drill-canary", Text: "unknown cluster selected for RPC"}
-	if n := tape.Fail(after[:5], rollback.Old, race, 2); n != 10 {
+	if n := tape.Fail(after[:5], moves.V1, race, 2); n != 10 {
 		t.Fatalf("%d requests fail, want 10", n)
 	}
 	v := tape.Verdict()

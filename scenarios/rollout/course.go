@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // A Course turns a script into moves of the model. The next may depend on where the
@@ -19,19 +19,15 @@ type Course struct {
 	player *rollouts.Player
 	// made is how many moves of the model there were. They are written down unless the
 	// course is a clone, which only goes on from somewhere.
-	made   int
-	clone  bool
-	moves  []rollouts.Move
-	titles []string
-	// title is that of the step under way.
-	title string
+	made  int
+	clone bool
 	// versions are those that were deployed, v1 first.
 	versions []string
 	// given is the Rollout as the manifest has it, at the version of the last update.
 	given   *rollouts.Spec
 	updated string
 	// steps are those of the Rollout as they were written last, first those that it had.
-	steps, first rollback.Steps
+	steps, first subject.Steps
 	// lost are pods of a version that do not become ready again by themselves; versions
 	// that lack none are not there.
 	lost map[string]int
@@ -60,27 +56,27 @@ type pace struct {
 // such as the end of a ReplicaSet that is kept for an hour, comes beside the moves.
 const patience = 60
 
-// apart is how long births of ReplicaSets must be apart to be told from each other, in
-// seconds: creation timestamps have whole ones.
-const apart = 2
-
 // NewCourse brings v1 up.
 func NewCourse(rules rollouts.Rules, spec rollouts.Spec) *Course {
-	return begin(rules, moves.Plan{Spec: spec, SetUp: moves.First(spec.Replicas), Versions: []string{moves.V1}})
+	return begin(moves.First(rollouts.NewMachine(rules, spec)), moves.V1)
 }
 
-// begin brings up what is there before the script.
-func begin(rules rollouts.Rules, plan moves.Plan) *Course {
-	c := &Course{player: plan.Player(rules), versions: plan.Versions, given: &plan.Spec}
-	c.updated = c.versions[len(c.versions)-1]
-	c.player.SetUp(plan.SetUp)
-	return c
+// begin goes on from where a player has some versions.
+func begin(player *rollouts.Player, versions ...string) *Course {
+	player.Begin()
+	return &Course{player: player, versions: versions, updated: versions[len(versions)-1], given: new(player.Machine.Spec())}
 }
 
-// course plays the script on a plan that has all but its moves.
-func (p *Params) course(rules rollouts.Rules, plan moves.Plan, pace pace) *Course {
-	c := begin(rules, plan)
-	c.steps, c.first, c.pace = p.Steps, p.Steps, pace
+// course plays the script.
+func (p *Params) course(rules rollouts.Rules, pace pace) (c *Course) {
+	if p.Found == nil {
+		c = NewCourse(rules, p.Model())
+	} else {
+		c = begin(rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), p.Found.World)), p.Found.versions()...)
+	}
+	if c.steps, c.first, c.pace = p.Steps, p.Steps, pace; pace.prompt {
+		c.Machine().Prompt()
+	}
 	c.play(p.Script)
 	return c
 }
@@ -89,13 +85,13 @@ func (p *Params) course(rules rollouts.Rules, plan moves.Plan, pace pace) *Cours
 func (c *Course) Clone() *Course {
 	out := *c
 	out.player, out.lost, out.versions = c.player.Clone(), maps.Clone(c.lost), slices.Clip(c.versions)
-	out.clone, out.moves, out.titles, out.notes = true, nil, nil, nil
+	out.clone, out.notes = true, nil
 	return &out
 }
 
 func (c *Course) play(script Script) {
 	for _, l := range script.Legs() {
-		c.title = l.Title
+		c.player.Title = l.Title
 		if l.last > 0 && c.late == nil {
 			c.late = c.inTime(l.last, l.Move)
 		}
@@ -148,7 +144,7 @@ func (c *Course) Take(move Move) {
 	c.Freeze()
 	before := c.made
 	if c.make(move); c.made == before {
-		c.do(moves.Elapse(1)) // in which nothing is to happen
+		c.do(rollouts.Elapse(1)) // in which nothing is to happen
 	}
 }
 
@@ -200,8 +196,7 @@ func (c *Course) do(mv rollouts.Move) {
 	if c.made++; c.clone {
 		rested = c.player.Do(mv)
 	} else {
-		rested = c.player.Make(mv).Row.Pass >= 0
-		c.moves, c.titles = append(c.moves, mv), append(c.titles, c.title)
+		rested = c.player.Make(mv)
 	}
 	c.Restless = c.Restless || !rested
 	for _, rs := range c.Machine().Sets() {
@@ -238,7 +233,7 @@ func (c *Course) note(format string, args ...any) {
 	if c.clone {
 		return
 	}
-	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.title)+fmt.Sprintf(format, args...))
+	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.player.Title)+fmt.Sprintf(format, args...))
 }
 
 // Freeze lets no more pods be ready than there are, so that those to come are so one by one.
@@ -248,7 +243,7 @@ func (c *Course) Freeze() { c.freeze(0) }
 func (c *Course) freeze(size int) {
 	for _, rs := range c.Machine().Sets() {
 		if rs.Size >= size && c.player.Held[rs.Version] > rs.Available {
-			c.do(moves.Ready(rs.Version, rs.Available))
+			c.do(rollouts.Ready(rs.Version, rs.Available))
 		}
 	}
 }
@@ -263,17 +258,17 @@ func (c *Course) make(move Move) {
 	case move.Regain != nil:
 		c.regain(*move.Regain)
 	case move.Scale != nil:
-		c.do(rollouts.Move{Act: rollouts.ActReplicas, Count: *move.Scale})
+		c.do(rollouts.Scale(*move.Scale))
 	case move.Steps != nil:
 		c.edit(*move.Steps)
 	case move.Controller != "":
 		c.do(rollouts.Move{Act: rollouts.ActController, Version: move.Controller})
 	case move.Wait != nil:
-		c.do(moves.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))
+		c.do(rollouts.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))
 	}
 }
 
-func (c *Course) edit(steps rollback.Steps) {
+func (c *Course) edit(steps subject.Steps) {
 	c.steps = steps
 	c.do(rollouts.Move{Act: rollouts.ActSteps, Steps: steps.Model()})
 }
@@ -318,7 +313,7 @@ func (c *Course) command(move Move) {
 			c.note("nothing is aborted then")
 		}
 	}
-	c.do(moves.Do(acts[move.Word]))
+	c.do(rollouts.Do(acts[move.Word]))
 }
 
 // acts are those of the commands.
@@ -328,7 +323,7 @@ var acts = map[string]rollouts.Act{
 }
 
 // WithoutLastWeight leaves out the last step that sets a weight. Ok is false where none does.
-func WithoutLastWeight(steps rollback.Steps) (rollback.Steps, bool) {
+func WithoutLastWeight(steps subject.Steps) (subject.Steps, bool) {
 	for i := len(steps) - 1; i >= 0; i-- {
 		if steps[i].SetWeight != nil {
 			return slices.Concat(steps[:i], steps[i+1:]), true
@@ -341,18 +336,18 @@ func WithoutLastWeight(steps rollback.Steps) (rollback.Steps, bool) {
 func (c *Course) deploy(version string) {
 	if !slices.Contains(c.versions, version) {
 		c.versions = append(c.versions, version)
-		if sets := c.Machine().World().Sets; sets[len(sets)-1].BornAt+apart > c.Machine().World().Now {
-			c.do(moves.Elapse(apart))
+		if sets := c.Machine().World().Sets; sets[len(sets)-1].BornAt+rollouts.Apart > c.Machine().World().Now {
+			c.do(rollouts.Elapse(rollouts.Apart))
 		}
 	}
-	c.do(moves.Deploy(version))
+	c.do(rollouts.Deploy(version))
 }
 
 // apply writes what the manifest has and the Rollout has not any more.
 func (c *Course) apply() {
 	spec, made := c.Machine().Spec(), c.made
 	if spec.Replicas != c.given.Replicas {
-		c.do(rollouts.Move{Act: rollouts.ActReplicas, Count: c.given.Replicas})
+		c.do(rollouts.Scale(c.given.Replicas))
 	}
 	if spec.StepsString() != c.given.StepsString() {
 		c.steps = c.first
@@ -396,7 +391,7 @@ func (c *Course) lose(pods Pods) {
 	// controller answers to: so it gets to see all.
 	for ; n > 0 && rs.Available > 0; n-- {
 		c.miss(rs.Version, c.lost[rs.Version]+1)
-		c.do(moves.Ready(rs.Version, rs.Available-1))
+		c.do(rollouts.Ready(rs.Version, rs.Available-1))
 		rs, _ = c.Machine().ReplicaSet(rs.Version)
 	}
 }
@@ -474,7 +469,7 @@ func (c *Course) grow() bool {
 			if !c.pace.together {
 				most = rs.Available + 1
 			}
-			c.do(moves.Ready(rs.Version, most))
+			c.do(rollouts.Ready(rs.Version, most))
 			return true
 		}
 	}
@@ -491,7 +486,7 @@ func (c *Course) elapse(patience int) bool {
 		}
 	}
 	if found {
-		c.do(moves.Elapse(next))
+		c.do(rollouts.Elapse(next))
 	}
 	return found
 }

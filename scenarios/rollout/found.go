@@ -63,15 +63,14 @@ var paces = []pace{{}, {together: true}, {prompt: true}, {late: true}, {together
 // predictFound claims what holds however pods become ready: nobody scripts those of a
 // cluster that is somebody's. The rest is listed as not asked, with the reason.
 func (p *Params) predictFound(version string, limits map[string]float64) judge.Prediction {
-	rules, known := rollouts.RulesFor(version)
-	plan, c := p.whole(rules, pace{})
-	out, not := plan.PredictOn(rules, limits), notAsked{}
+	rules, _ := rollouts.RulesFor(version)
+	plan := p.planOf(p.course(rules, pace{}), version)
+	out, not := plan.Predict(limits), notAsked{}
 	for _, pace := range paces[1:] {
 		if pace.prompt && slices.ContainsFunc(p.Script, func(m Move) bool { return m.Lose != nil }) {
 			continue
 		}
-		other, _ := p.whole(rules, pace)
-		next := other.PredictOn(rules, limits)
+		next := p.planOf(p.course(rules, pace)).Predict(limits)
 		not.leave(&out, "they depend on how fast pods become ready", func(claim judge.Claim) bool {
 			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool { return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check) })
 		})
@@ -86,7 +85,7 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 		out.Guards[i].Window.To = ""
 	}
 	if len(p.Found.Losses) == 0 { // or pods would be missing for another reason
-		claims, defs := plan.Short(rules)
+		claims, defs := plan.Short()
 		out.Claims, out.Definitions = append(out.Claims, claims...), append(out.Definitions, defs...)
 	}
 	blind := p.Found.unseen(out.Definitions)
@@ -103,14 +102,11 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 		})
 	}
 	out.Chart.Marks = nil // are of the log
-	if !known {
-		out.Notes = append(out.Notes, rules.Nearest(version))
-	}
 	if p.Found.Cut != "" {
 		out.Notes = append(out.Notes, "what came later is not judged: "+p.Found.Cut)
 	}
 	out.Notes = append(p.production(version, limits), out.Notes...)
-	out.Notes = slices.Concat(not.notes(), out.Notes, c.notes, p.Found.Losses, p.Subject.Notes, []string{p.Found.names()})
+	out.Notes = slices.Concat(not.notes(), out.Notes, p.Found.Losses, p.Subject.Notes, []string{p.Found.names()})
 	return out
 }
 
@@ -179,14 +175,16 @@ func (f *Found) names() string {
 }
 
 // Bare is a plan without moves: what the Rollout is, and what its traffic goes by.
-func (p *Params) Bare() moves.Plan {
-	return moves.Plan{Spec: p.Model(), Own: p.own(), OnlyRoute: p.Found.Route}
+func (p *Params) Bare() *moves.Plan {
+	plan := &moves.Plan{Own: p.Subject, OnlyRoute: p.Found.Route}
+	plan.Spec = p.Model()
+	return plan
 }
 
 // At says whether a controller that finds a Rollout so comes to rest there, waiting for
 // somebody, and if not what weight the canary has come to.
 func (p *Params) At(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
-	player := rollouts.ResumePlayer(rules, p.Model(), found)
+	player := rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), found))
 	c := &Course{player: player}
 	before := player.Machine.World()
 	player.Machine.Settle(mostMoves)

@@ -10,7 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // Words are the moves that need no more than their name.
@@ -53,7 +53,7 @@ type Details struct {
 	Lose   *Pods              `json:"lose,omitempty"`
 	Regain *Pods              `json:"regain,omitempty"`
 	Scale  *int               `json:"scale,omitempty"`
-	Steps  *rollback.Steps    `json:"steps,omitempty"`
+	Steps  *subject.Steps     `json:"steps,omitempty"`
 	Wait   *scenario.Duration `json:"wait,omitempty"`
 	// Controller is the release that takes the controller's place.
 	Controller string `json:"controller,omitempty"`

@@ -3,7 +3,7 @@
 package rollout
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,9 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollback"
 	"reckon.dev/reckon/scenarios/subject"
 )
 
@@ -28,7 +26,7 @@ type Params struct {
 	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart controller, controller v1.9.2, {steps: [...]}"`
 	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
 	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
-	Steps                rollback.Steps    `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
+	Steps                subject.Steps     `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
@@ -92,87 +90,64 @@ func (Scenario) Defaults() any {
 	}
 }
 
+// Remarks are those on the steps and on the manifest.
+func (p *Params) Remarks() []string {
+	return slices.Concat(p.Steps.Notes(), p.Manifest.Remarks(), p.Replacements())
+}
+
 // Check refuses what the controller would refuse, and a script that nobody can play.
-func (Scenario) Check(params any, versions map[string]string) error {
-	_, err := params.(*Params).checked(versions[scenario.ArgoRollouts])
-	return err
-}
-
-// Answer is Check, and claims and guards of the same play.
-func (Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
-	version := in.Versions[scenario.ArgoRollouts]
-	plan, err := in.Params.(*Params).checked(version)
-	if err != nil {
-		return judge.Prediction{}, err
-	}
-	if p := in.Params.(*Params); p.Found != nil {
-		return p.predictFound(version, in.Guards), nil
-	}
-	return plan.Answer(version, in.Guards), nil
-}
-
-// checked is the plan on the rules of a version.
-func (p *Params) checked(version string) (moves.Plan, error) {
+func (p *Params) Check(on moves.Setting) error {
 	if len(p.Script) == 0 {
-		return moves.Plan{}, scenario.Refuse("script", "has no move; %s", expected())
+		return scenario.Refuse("script", "has no move; %s", expected())
 	}
 	for i, move := range p.Script {
 		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
-			return moves.Plan{}, scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
+			return scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
 		}
 	}
-	if err := p.Steps.Check(); err != nil {
-		return moves.Plan{}, err
+	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Found == nil {
+		return err
 	}
-	rules, _ := rollouts.RulesFor(version)
-	if p.MinPodsPerReplicaSet > p.Replicas && p.Replicas > 0 && !rules.MinPodsCappedToReplicas {
-		return moves.Plan{}, scenario.Refuse("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", p.MinPodsPerReplicaSet, p.Replicas, version)
-	}
-	if p.Found != nil { // what was done to it is no plan
-		return moves.Plan{}, p.Found.unlike(p)
-	}
-	plan, c := p.plan(rules, pace{})
-	if c.late != nil {
-		return plan, c.late
-	}
-	return plan, plan.Check(version, p.Quiet)
+	return p.Found.unlike(p)
 }
 
-// plan is the script on the rules of a version, and the course that it takes.
-func (p *Params) plan(rules rollouts.Rules, pace pace) (moves.Plan, *Course) {
-	out := moves.Plan{
-		Spec: p.Model(), Steps: p.Steps.API(), SetUp: moves.First(p.Replicas), Versions: []string{moves.V1}, Quiet: p.Quiet.Std(), Prompt: pace.prompt,
+// Plan plays the script.
+func (p *Params) Plan(on moves.Setting) *moves.Plan {
+	c := p.course(on.Rules, pace{})
+	plan := p.planOf(c, on.Version)
+	if p.Found == nil { // what was done to it is no plan
+		plan.Refused = cmp.Or(c.late, plan.Rests(on.Version))
 	}
-	if p.Found != nil {
-		out.SetUp, out.Found, out.Hashes, out.Versions, out.OnlyRoute = nil, &p.Found.World, p.Found.Hashes, p.Found.versions(), p.Found.Route
-	}
-	c := p.course(rules, out, pace)
-	out.Drill, out.Titles, out.Versions = c.moves, c.titles, c.versions
-	played := c.player.Play()
-	out.Played = &played
-	return out, c
+	return plan
 }
 
-// whole is the plan with what only a run and its recording need.
-func (p *Params) whole(rules rollouts.Rules, pace pace) (moves.Plan, *Course) {
-	out, c := p.plan(rules, pace)
-	if p.Subject != nil {
-		out.Own, out.Workload = p.own(), p.Subject.Deployment()
+func (p *Params) planOf(c *Course, releases ...string) *moves.Plan {
+	plan := moves.NewPlan(c.player.Play(), p.Quiet, releases...)
+	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
+	if plan.Own = p.Subject; p.Found != nil {
+		plan.Hashes, plan.OnlyRoute = p.Found.Hashes, p.Found.Route
 	}
-	return out, c
+	return plan
+}
+
+// Answer is Check, and claims and guards of the same play.
+func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
+	out, err := s.Base.Answer(in)
+	if p := in.Params.(*Params); err == nil && p.Found != nil {
+		return p.predictFound(in.Versions[scenario.ArgoRollouts], in.Guards), nil
+	}
+	return out, err
 }
 
 // Predict plays the script on the model of the version.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
+func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p, version := in.Params.(*Params), in.Versions[scenario.ArgoRollouts]
-	rules, _ := rollouts.RulesFor(version)
 	if p.Found != nil {
 		return p.predictFound(version, in.Guards), nil
 	}
-	plan, c := p.whole(rules, pace{})
-	out := plan.Predict(version, in.Guards)
-	out.Notes = slices.Concat(out.Notes, p.production(version, in.Guards), c.notes, p.Steps.Notes(), p.Remarks(), p.Replacements())
-	return out, nil
+	out, err := s.Base.Predict(in)
+	out.Notes = append(p.production(version, in.Guards), out.Notes...)
+	return out, err
 }
 
 // production says what the script would do with as many replicas as there are in production,
@@ -196,31 +171,4 @@ func (p *Params) production(version string, limits map[string]float64) []string 
 		out = append(out, text)
 	}
 	return []string{fmt.Sprintf("with the %d replicas of production the model predicts as the worst %s", p.ProductionReplicas, strings.Join(out, ", "))}
-}
-
-// Script makes the moves.
-func (Scenario) Script(ctx context.Context, params any, st *stage.Stage) error {
-	rules, _ := rollouts.RulesFor(st.Versions[scenario.ArgoRollouts])
-	plan, _ := params.(*Params).whole(rules, pace{})
-	return plan.Script(ctx, st)
-}
-
-// Expected is how long the script takes: a pod that becomes ready is followed by the next
-// as soon as the controller has answered.
-func (Scenario) Expected(params any) time.Duration {
-	const setUp, pod, move, end = 5 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond, 3 * time.Second
-	p := params.(*Params)
-	plan, _ := p.plan(rollouts.RulesForGroup(rollouts.Groups()[len(rollouts.Groups())-1]), pace{})
-	d := setUp + end + plan.Quiet
-	for _, mv := range plan.Drill {
-		switch mv.Act {
-		case rollouts.ActReady:
-			d += pod
-		case rollouts.ActElapse:
-			d += time.Duration(mv.Count) * time.Second
-		default:
-			d += move
-		}
-	}
-	return d
 }

@@ -5,6 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Model is the Rollout as the model knows it.
@@ -12,9 +13,7 @@ func (p *Params) Model() rollouts.Spec {
 	out := rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
 		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
-	}
-	if p.AbortDelay >= 0 {
-		out.AbortScaleDownDelaySeconds = &p.AbortDelay
+		AbortScaleDownDelaySeconds: moves.Set(p.AbortDelay),
 	}
 	if p.Subject != nil {
 		p.manifest(&out, p.Subject.Object().Spec)
@@ -61,35 +60,4 @@ func pods(n *intstr.IntOrString, replicas int, up bool) *int {
 		return nil // which the API server refuses
 	}
 	return &out
-}
-
-// own is the manifest with the values of the parameters, which may be others than its own.
-func (p *Params) own() *v1alpha1.Rollout {
-	ro := p.Subject.Object()
-	ro.Spec.Replicas = new(int32(p.Replicas))
-	ro.Spec.RollbackWindow = nil
-	if p.RollbackWindow > 0 {
-		ro.Spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(p.RollbackWindow)}
-	}
-	delay, abort := new(int32(p.ScaleDownDelay)), (*int32)(nil)
-	if p.AbortDelay >= 0 {
-		abort = new(int32(p.AbortDelay))
-	}
-	if b := ro.Spec.Strategy.BlueGreen; b != nil {
-		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
-		return ro
-	}
-	c := ro.Spec.Strategy.Canary
-	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = p.Steps.API(), p.DynamicStableScale, nil
-	if p.MinPodsPerReplicaSet > 0 {
-		c.MinPodsPerReplicaSet = new(int32(p.MinPodsPerReplicaSet))
-	}
-	if c.TrafficRouting == nil || p.DynamicStableScale { // validation refuses it
-		delay = nil
-	}
-	if c.TrafficRouting == nil {
-		abort = nil
-	}
-	c.ScaleDownDelaySeconds, c.AbortScaleDownDelaySeconds = delay, abort
-	return ro
 }

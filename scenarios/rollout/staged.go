@@ -41,9 +41,7 @@ func (p *Params) Worst(version string, limits map[string]float64) ([]judge.Guard
 
 // Now are the guards with their values as the Rollout was found.
 func (p *Params) Now(rules rollouts.Rules, limits map[string]float64) []judge.Guard {
-	plan := p.Bare()
-	plan.Found, plan.Hashes, plan.Versions = &p.Found.World, p.Found.Hashes, p.Found.versions()
-	return plan.Standing(rules, limits)
+	return p.planOf(p.On(nil).course(rules, pace{})).Guarded(limits)
 }
 
 // A Left is where the Rollout comes to rest if nobody makes the moves that follow on one.
@@ -65,7 +63,7 @@ func (p *Params) Lefts(version string, limits map[string]float64) []Left {
 		if move.Until != nil {
 			continue
 		}
-		_, c := p.On(p.Script[:i+1]).plan(rules, pace{})
+		c := p.On(p.Script[:i+1]).course(rules, pace{})
 		after := p.On(nil)
 		after.Replicas, after.Steps = c.Machine().Spec().Replicas, c.steps
 		after.Found = &Found{World: c.Machine().World(), Hashes: map[string]string{}, Route: p.Found.Route}

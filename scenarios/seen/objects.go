@@ -19,7 +19,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/series"
 	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollback"
 )
 
 // objects are the last states of a Rollout and of what belongs to it. States themselves
@@ -48,15 +47,15 @@ func (o objects) copy() objects {
 const workloads = "deployments.apps"
 
 // routing are the resources that traffic goes by.
-var routing = []string{rollback.Services, rollback.VirtualServices, rollback.DestinationRules}
+var routing = []string{moves.Services, moves.VirtualServices, moves.DestinationRules}
 
 // put takes in a state of an object other than the Rollout itself.
 func (o *objects) put(x recording.Object) error {
 	gone := x.Change == recording.Deleted
 	switch {
-	case x.Resource == rollback.ReplicaSets && gone:
+	case x.Resource == moves.ReplicaSets && gone:
 		delete(o.sets, x.Name)
-	case x.Resource == rollback.ReplicaSets:
+	case x.Resource == moves.ReplicaSets:
 		set := &appsv1.ReplicaSet{}
 		if err := json.Unmarshal(x.Body, set); err != nil {
 			return fmt.Errorf("ReplicaSet %s: %w", x.Name, err)
@@ -102,7 +101,7 @@ func sizeOf(set *appsv1.ReplicaSet) int32 {
 	return *set.Spec.Replicas
 }
 
-func revisionOf(set *appsv1.ReplicaSet) int { return numberIn(set, rollback.RevisionAnnotation, 0) }
+func revisionOf(set *appsv1.ReplicaSet) int { return numberIn(set, moves.RevisionAnnotation, 0) }
 
 func numberIn(set *appsv1.ReplicaSet, annotation string, otherwise int) int {
 	n, err := strconv.Atoi(set.Annotations[annotation])
@@ -121,7 +120,7 @@ type scale struct{ zero time.Time }
 func (s scale) at(t time.Time) int { return int(t.Sub(s.zero) / time.Second) }
 
 // world is what the model finds at a moment. Version names that of a hash.
-func (o objects) world(now time.Time, plan moves.Plan, version func(hash string) string) rollouts.World {
+func (o objects) world(now time.Time, plan *moves.Plan, version func(hash string) string) rollouts.World {
 	status := o.rollout.Status
 	all := o.byAge()
 	s := scale{now}

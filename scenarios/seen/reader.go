@@ -13,8 +13,9 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // An Act is one thing that somebody did.
@@ -78,9 +79,9 @@ func NewReader(namespace, name string) *Reader {
 // Mine says whether an object is the Rollout, or belongs to it.
 func (r *Reader) Mine(o recording.Object) bool {
 	switch {
-	case o.Resource == rollback.Rollouts:
+	case o.Resource == moves.Rollouts:
 		return o.Namespace == r.Namespace && o.Name == r.Name
-	case o.Resource == rollback.ReplicaSets || o.Resource == analysisRuns:
+	case o.Resource == moves.ReplicaSets || o.Resource == analysisRuns:
 		return o.Namespace == r.Namespace && owner(o.Body, "Rollout") == r.Name
 	case o.Resource == "pods":
 		set := r.now.sets[owner(o.Body, "ReplicaSet")]
@@ -118,7 +119,7 @@ func (r *Reader) See(at time.Duration, o recording.Object) error {
 	if !r.Mine(o) || r.cut != "" {
 		return nil
 	}
-	if o.Resource == rollback.Rollouts {
+	if o.Resource == moves.Rollouts {
 		return r.rollout(at, o)
 	}
 	if why := r.disturbed(o); why != "" && len(r.acts) > 0 {
@@ -126,10 +127,10 @@ func (r *Reader) See(at time.Duration, o recording.Object) error {
 		return nil
 	}
 	before := r.now
-	if o.Resource == rollback.ReplicaSets {
+	if o.Resource == moves.ReplicaSets {
 		before = r.now.copy()
 	}
-	if err := r.now.put(o); err != nil || o.Resource != rollback.ReplicaSets {
+	if err := r.now.put(o); err != nil || o.Resource != moves.ReplicaSets {
 		return err
 	}
 	r.lose(at, o.Name, before)
@@ -169,7 +170,7 @@ func (r *Reader) disturbed(o recording.Object) string {
 		if slices.Contains([]string{"Failed", "Error", "Inconclusive"}, v.Status.Phase) {
 			return fmt.Sprintf("analysis %s ended as %s", o.Name, v.Status.Phase)
 		}
-	case rollback.VirtualServices, rollback.DestinationRules, rollback.Services:
+	case moves.VirtualServices, moves.DestinationRules, moves.Services:
 		was := r.now.routes[o.Resource+"/"+o.Name]
 		who := writerOf(o.Body, "spec")
 		if was != nil && !reflect.DeepEqual(was.Spec, v.Spec) && who != "" && r.now.rollout != nil && who != controllerOf(r.now.body) {
@@ -264,12 +265,12 @@ func by(manager string) string {
 	return " by " + manager
 }
 
-func stepsOf(steps []v1alpha1.CanaryStep) (rollback.Steps, error) {
+func stepsOf(steps []v1alpha1.CanaryStep) (subject.Steps, error) {
 	raw, err := json.Marshal(steps)
 	if err != nil {
 		return nil, err
 	}
-	out := rollback.Steps{}
+	out := subject.Steps{}
 	return out, json.Unmarshal(raw, &out)
 }
 

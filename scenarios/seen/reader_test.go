@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/seen"
 )
 
@@ -28,7 +28,7 @@ func live(t *testing.T, changes ...change) *seen.Reader {
 		"status":{"stableRS":"a","currentPodHash":"b","currentStepIndex":0,"observedGeneration":"2"}}`
 	const vs = `{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[{"weight":80},{"weight":20}]}]}}`
 	states, owners := map[string]map[string]any{}, map[string]map[string]string{}
-	for resource, text := range map[string]string{rollback.Rollouts: ro, rollback.VirtualServices: vs} {
+	for resource, text := range map[string]string{moves.Rollouts: ro, moves.VirtualServices: vs} {
 		v := map[string]any{}
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
 			t.Fatal(err)
@@ -57,8 +57,8 @@ func live(t *testing.T, changes ...change) *seen.Reader {
 			t.Fatal(err)
 		}
 	}
-	see(1, rollback.VirtualServices, recording.Listed)
-	see(2, rollback.Rollouts, recording.Listed)
+	see(1, moves.VirtualServices, recording.Listed)
+	see(2, moves.Rollouts, recording.Listed)
 	for i, c := range changes {
 		for path, value := range c.set {
 			at, parts := states[c.resource], strings.Split(path, ".")
@@ -76,7 +76,7 @@ func live(t *testing.T, changes ...change) *seen.Reader {
 func TestManagedFieldsTellWhoMovedTheIndex(t *testing.T) {
 	t.Parallel()
 	index := func(by string) change {
-		return change{rollback.Rollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
+		return change{moves.Rollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
 	}
 	for by, want := range map[string]string{"rollouts-controller": "", "kubectl-argo-rollouts": "promote by kubectl-argo-rollouts"} {
 		var got []string
@@ -91,9 +91,9 @@ func TestManagedFieldsTellWhoMovedTheIndex(t *testing.T) {
 
 func TestAWeightThatSomebodyElseWritesEndsTheStory(t *testing.T) {
 	t.Parallel()
-	scale := change{rollback.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
+	scale := change{moves.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
 	weight := func(by string) change {
-		return change{rollback.VirtualServices, "checkout", map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
+		return change{moves.VirtualServices, "checkout", map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
 	}
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {
 		r := live(t, scale, weight(by))

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Times of the leader election: the controller's own defaults (controller/controller.go:92,
@@ -53,22 +53,22 @@ func electionDefinitions() []series.Definition {
 		out = append(out,
 			of(seriesIdentity(n), "identity in the election", `"msg":"Leaderelection get id ([^"]+)"`),
 			of(seriesLeads(n), "begin of the lead", `"msg":"I am the new leader: ([^"]+)"`),
-			of(seriesWrote(n), "writes", rollback.Wrote))
+			of(seriesWrote(n), "writes", moves.Wrote))
 	}
 	return out
 }
 
 // election: who leads when, how long nobody does, and that nobody else writes.
 func (k key) election() []judge.Claim {
-	in := series.Window{From: k.Course.Legs[0].Name, To: stepQuiet}
+	in := k.Drilled()
 	basis := k.Basis(rollouts.RuleLease, rollouts.RuleRelease)
 	return []judge.Claim{
-		{ID: claimLeaders, Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)", Basis: basis, Check: leaders{in}},
+		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)", Basis: basis, Check: leaders{in}},
 		{
-			ID: claimLeaderless, Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
+			ID: "without-a-leader", Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
 			Basis: basis, Check: interregnum{end: k.p.stepEnd()},
 		},
-		{ID: claimWriters, Sentence: "a controller writes only while it leads", Basis: k.Basis(rollouts.RuleLead), Check: writers{in: in, end: k.p.stepEnd()}},
+		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.Basis(rollouts.RuleLead), Check: writers{in: in, end: k.p.stepEnd()}},
 	}
 }
 

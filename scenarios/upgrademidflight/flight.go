@@ -3,207 +3,155 @@ package upgrademidflight
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/canary"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
-// A flight is the course of an update over the change of the controller.
-type flight struct {
-	// setUp brings up what is stable when the course begins.
-	setUp, course *canary.Course
-	// before is the course up to the change.
-	before rollouts.Trace
-	// analysing: the update is in its analysis then.
-	analysing bool
-	// cause is what the change of the version does to the update.
-	cause rollouts.Cause
-	// moving is the version whose pods become ready when the controller is replaced.
-	moving string
-}
-
-// flight plays the parameters: up to the change on the rules of one version, from then on
-// on those of the other.
-func (p *Params) flight(from, to rollouts.Rules) flight {
-	f := flight{setUp: p.setUp(from), moving: canary.New}
-	f.course = &canary.Course{Machine: f.setUp.Machine, Start: f.setUp.Trace().Final()}
-	last, next := p.begin(&f)
-	f.before, f.analysing = f.course.Trace(), f.course.Machine.Analysing()
-	f.cause = p.cause(from.Group, to.Group)
+// Plan plays the parameters: up to the change on the rules of one version, from then on on
+// those of the other.
+func (p *Params) Plan(moves.Setting) *moves.Plan {
+	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.From))
+	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.To))
+	// What the change does to a Rollout in the middle of an update, by the model of upgrade-noop.
+	_, cause := rollouts.NewLife(rollouts.Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == Analysing}, from.Group).Change(to.Group)
+	c := p.setUp(from)
+	last, next := p.begin(c)
+	p.suits(c)
 	if p.Election {
-		f.course.Do(p.stepStart(), rollouts.Leg{})
+		c.Turn(p.stepStart())
 	}
-	if last.Turn == rollouts.TurnNone {
-		f.alone(p.stepEnd(), last)
-	} else {
-		f.cut(p.stepEnd(), last)
+	p.end(c, last)
+	if c.Leg(stepAway); p.Meanwhile {
+		c.Make(next)
 	}
-	if p.Meanwhile {
-		f.alone(stepAway, next)
-	} else {
-		f.alone(stepAway, rollouts.Leg{})
+	c.Look()
+	if c.Machine.Replace(to); cause.Effect == rollouts.Restarted {
+		c.Machine.ForgetSteps()
 	}
-	f.course.Machine.Replace(to)
-	if f.cause.Effect == rollouts.Restarted {
-		f.course.Machine.ForgetSteps()
+	if c.Turn(p.stepTakes()); !p.Meanwhile {
+		watched(c, next)
 	}
-	f.course.Do(p.stepTakes(), rollouts.Leg{})
-	if !p.Meanwhile && next.Turn != rollouts.TurnNone {
-		f.watched(next)
-	}
-	f.finish()
-	return f
+	finish(c)
+	return p.Planned(c, func(plan *moves.Plan, out *judge.Prediction) { key{plan, p, cause, from.Group}.ask(out) }, p.From, p.To)
 }
 
-// cut is a leg in whose last pass the controller ends. It gets no further: what it would
-// do again and again it does not.
-func (f *flight) cut(name string, leg rollouts.Leg) {
-	f.course.Do(name, leg)
-	trace := &f.course.Legs[len(f.course.Legs)-1].Trace
-	if trace.Restless() {
-		last := &trace.Rows[len(trace.Rows)-1]
-		last.Events = slices.DeleteFunc(slices.Clone(last.Events), func(e string) bool { return strings.HasPrefix(e, rollouts.EventSwitch) })
-	}
-}
-
-// watched is what the update waits for, with a controller that sees it come.
-func (f *flight) watched(next rollouts.Leg) {
-	name := nameOf(next)
-	switch {
-	case next.Turn == rollouts.TurnHold: // it sees the pods one by one
-		next.Turn = rollouts.TurnGrow
-	case next.Turn == rollouts.TurnPassAnalysis && !f.course.Machine.Analysing():
-		return // the update has begun again, and is not there yet
-	}
-	f.course.Do(name, next)
-}
+// window is rollbackWindow.revisions of the Rollout that is rolled back.
+const window = 3
 
 // setUp is v1, and where the Rollout is rolled back v2 after it.
 func (p *Params) setUp(from rollouts.Rules) *canary.Course {
-	c := canary.NewCourse(from, p.spec())
-	if p.When == RollingBack {
-		c.Update()
-		if c.Machine.Status().Stable != canary.New {
-			c.Command("promote v2", rollouts.TurnPromoteFull)
-		}
-		if c.Machine.Missing(canary.New) {
-			c.Grow("all of v2 becomes ready", canary.New)
-		}
-		c.Do("births apart", rollouts.Leg{Turn: rollouts.TurnElapse, N: apart})
+	spec := p.Model(p.AbortDelay)
+	if i := slices.IndexFunc(spec.Steps, func(s rollouts.Step) bool { return s.Pause != nil && s.Pause.Indefinite }); i >= 0 && p.When == Analysing {
+		spec.Steps[i] = rollouts.AnalysisStep()
 	}
+	if p.When != RollingBack {
+		return canary.NewCourse(from, spec)
+	}
+	spec.WindowRevisions = window
+	c := canary.NewCourse(from, spec)
+	c.Leg(stepSetUp, rollouts.Deploy(moves.V2), rollouts.Do(rollouts.ActPromoteFull))
+	c.Ramp(stepSetUp, moves.V2, 0)
+	c.Begin()
 	return c
 }
 
-// apart is how long the births of ReplicaSets must be apart to be told from each other, in
-// seconds: creation timestamps have whole ones.
-const apart = 2
-
 // begin brings the update to where the controller is replaced. It returns the move that
 // the controller still answers while it ends, if any, and what the update then waits for.
-func (p *Params) begin(f *flight) (last, next rollouts.Leg) {
-	c, writes := f.course, p.At == AtWrite
-	switch p.When {
+func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
+	switch writes := p.At == AtWrite; p.When {
 	case Scaling:
-		c.Do("update to v2", rollouts.Leg{Turn: rollouts.TurnUpdate, Version: canary.New})
-		rest := f.half("some of v2 becomes ready", canary.New)
-		if writes { // a promotion would skip a step that is done, and not yet known to be
-			return rest, next
+		if c.Turn(canary.LegUpdate, rollouts.Deploy(moves.V2)); writes { // a promotion would skip a step that is done, and not yet known to be
+			return half(c, moves.V2), next
 		}
-		return last, rest
+		return last, half(c, moves.V2)
 	case RollingBack:
-		f.moving = canary.Old
-		c.Do("roll back to v1", rollouts.Leg{Turn: rollouts.TurnUpdate, Version: canary.Old})
-		if writes {
-			return hold(canary.Old, 1), hold(canary.Old, p.Replicas)
+		if c.Turn(rollouts.LegRollback, rollouts.Deploy(moves.V1)); writes {
+			return rollouts.Ready(moves.V1, 1), rollouts.Ready(moves.V1, p.Replicas)
 		}
-		return last, f.half("some of v1 becomes ready", canary.Old)
+		return last, half(c, moves.V1)
 	case Aborting:
-		c.Update()
-		abort := rollouts.Leg{Turn: rollouts.TurnAbort}
-		if writes {
-			return abort, rollouts.Leg{Turn: rollouts.TurnElapse, N: p.AbortDelay}
+		if c.Update(); writes {
+			return rollouts.Do(rollouts.ActAbort), rollouts.Elapse(p.AbortDelay)
 		}
-		c.Do("abort", abort)
-		if c.Machine.Missing(canary.Old) {
-			f.moving = canary.Old
-			return last, f.half("some of v1 becomes ready", canary.Old)
+		if c.Turn("abort", rollouts.Do(rollouts.ActAbort)); c.Machine.Missing(moves.V1) {
+			return last, half(c, moves.V1)
 		}
 		seconds, _ := c.Machine.NextDeadline()
-		return last, rollouts.Leg{Turn: rollouts.TurnElapse, N: seconds}
+		return last, rollouts.Elapse(seconds)
 	}
-	c.Update()
-	if p.When == Analysing {
-		return last, rollouts.Leg{Turn: rollouts.TurnPassAnalysis}
+	if c.Update(); p.When == Analysing {
+		return last, rollouts.Do(rollouts.ActPass)
 	}
-	return last, rollouts.Leg{Turn: rollouts.TurnPromote}
+	return last, rollouts.Do(rollouts.ActPromote)
 }
 
-// hold is the leg on which so many pods of a version are ready.
-func hold(version string, pods int) rollouts.Leg {
-	return rollouts.Leg{Turn: rollouts.TurnHold, Version: version, N: pods}
+// half lets half of a version's missing pods become ready, and returns the move of the rest.
+func half(c *canary.Course, version string) rollouts.Move {
+	rs := c.Set(version)
+	c.Ramp("some of "+version+" becomes ready", version, rs.Available+(rs.Size-rs.Available)/2)
+	return rollouts.Ready(version, c.Set(version).Size)
 }
 
-// cause is what the change does to a Rollout in the middle of an update, by the model of
-// scenario upgrade-noop.
-func (p *Params) cause(from, to rollouts.Group) rollouts.Cause {
-	m := rollouts.Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == Analysing}
-	_, cause := rollouts.NewLife(m, from).Change(to)
-	return cause
+// suits refuses a flight that is not where the parameters say when the controller is replaced.
+func (p *Params) suits(c *canary.Course) {
+	s := c.Machine.Status()
+	rs := c.Set(s.Current)
+	c.RefuseIf(p.When != RollingBack && s.FullyPromoted(), "steps", "%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
+	c.RefuseIf(p.When == Analysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis", p.Steps, p.Replicas)
+	c.RefuseIf(p.When == Paused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause", p.Steps, p.Replicas)
+	c.RefuseIf((p.When == Scaling || p.When == RollingBack && p.At == AtRest) && (rs.Available == 0 || rs.Available == rs.Size),
+		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2", p.Steps, p.Replicas, rs.Size)
+	c.RefuseIf(p.When == Aborting && p.At == AtRest && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
 }
 
-// half lets half of a version's missing pods become ready, and returns the leg of the rest.
-func (f *flight) half(name, version string) rollouts.Leg {
-	rs, _ := f.course.Machine.ReplicaSet(version)
-	f.course.GrowTo(name, version, rs.Available+(rs.Size-rs.Available)/2)
-	rs, _ = f.course.Machine.ReplicaSet(version)
-	return hold(version, rs.Size)
-}
-
-// alone is a leg on which no controller runs.
-func (f *flight) alone(name string, leg rollouts.Leg) {
-	f.course.Legs = append(f.course.Legs, canary.Leg{Name: name, Leg: leg, Trace: f.course.Machine.Alone(leg)})
-}
-
-// nameOf names the leg of what the update waits for.
-func nameOf(leg rollouts.Leg) string {
-	switch leg.Turn {
-	case rollouts.TurnHold:
-		return "the rest of " + leg.Version + " becomes ready"
-	case rollouts.TurnElapse:
-		return "abort delay"
+// end is the leg in which the first version ends, in the last pass after a move if there is one.
+// It gets no further: what it would do again and again it does not.
+func (p *Params) end(c *canary.Course, last rollouts.Move) {
+	if last.Act != rollouts.ActNone {
+		c.Turn(p.stepEnd(), last)
+		rows := c.Play().Rows
+		rows[len(rows)-1].Events = nil
 	}
-	return string(leg.Turn)
+	c.Leg(p.stepEnd(), rollouts.Do(map[string]rollouts.Act{Graceful: rollouts.ActStop, Kill: rollouts.ActKill}[p.How]))
 }
 
-// mostPauses bounds the legs of a course that does not get anywhere.
-const mostPauses = 20
+// watched is what the update waits for, with a controller that sees it come.
+func watched(c *canary.Course, next rollouts.Move) {
+	switch {
+	case next.Act == rollouts.ActReady: // it sees the pods one by one
+		c.Ramp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
+	case next.Act == rollouts.ActElapse:
+		c.Turn("abort delay", next)
+	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing(): // else the update has begun again
+		c.Turn(string(next.Act), next)
+	}
+}
+
+// mostLegs bounds a course that does not get anywhere.
+const mostLegs = 20
 
 // finish lets pods become ready, promotes pauses and lets delays pass until nothing more
 // is to come.
-func (f *flight) finish() {
-	c := f.course
-	for n := range mostPauses {
-		suffix := ""
-		if n > 0 {
-			suffix = fmt.Sprintf(", %d", n+1)
-		}
+func finish(c *canary.Course) {
+	for n, suffix := 1, ""; n <= mostLegs; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
 		_, delayed := c.Machine.NextDeadline()
 		switch s := c.Machine.Status(); {
-		case c.Machine.Missing(canary.Old):
-			c.Grow("v1 becomes whole"+suffix, canary.Old)
-		case c.Machine.Missing(canary.New):
-			c.Grow("v2 becomes whole"+suffix, canary.New)
+		case c.Machine.Missing(moves.V1):
+			c.Heal("v1 becomes whole"+suffix, moves.V1)
+		case c.Machine.Missing(moves.V2):
+			c.Heal("v2 becomes whole"+suffix, moves.V2)
+		case s.Abort && delayed && c.Title == "abort delay"+suffix: // the new version has set a deadline of its own
+			c.Wait(c.Title + ", again")
 		case s.Abort && delayed:
-			name := "abort delay" + suffix
-			if _, passed := c.Leg(name); passed { // and the new version has set a deadline of its own
-				name += ", again"
-			}
-			c.Delay(name)
+			c.Wait("abort delay" + suffix)
 		case c.Machine.Analysing():
-			c.Do("analysis passes"+suffix, rollouts.Leg{Turn: rollouts.TurnPassAnalysis})
+			c.Turn("analysis passes"+suffix, rollouts.Do(rollouts.ActPass))
 		case s.Paused:
-			c.Command("promote the pause"+suffix, rollouts.TurnPromote)
+			c.Turn("promote the pause"+suffix, rollouts.Do(rollouts.ActPromote))
 		default:
 			return
 		}

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // Standing are the parameters for Rollouts that stand on a cluster of somebody's, who replaces
@@ -21,7 +21,7 @@ func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error
 	updated, paused := map[string]bool{}, map[string]bool{}
 	for _, o := range all { // a fleet has manifests, which say nothing of this
 		key, status := o.GetNamespace()+"/"+o.GetName(), fleet.Mapping(o.Object, "status")
-		revision, _ := strconv.Atoi(o.GetAnnotations()[rollback.RevisionAnnotation]) // 0 is one that was never deployed
+		revision, _ := strconv.Atoi(o.GetAnnotations()[moves.RevisionAnnotation]) // 0 is one that was never deployed
 		updated[key], paused[key] = revision > 1, status["currentPodHash"] != status["stableRS"]
 	}
 	f, err := fleet.Of(all, "")

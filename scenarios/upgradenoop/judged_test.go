@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/rollback"
+	"reckon.dev/reckon/scenarios/moves"
 )
 
 // tape is a recording of three Rollouts, "calm", "other" and "redone", each with one ReplicaSet
@@ -40,13 +40,13 @@ func (tp *tape) object(change recording.Change, resource, name, body string) {
 func (tp *tape) rollout(name, hash string, revision, index int) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
 		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"%d"}},"status":{"phase":"Healthy","currentPodHash":%q,"stableRS":%q,"currentStepIndex":%d}}`,
-		name, rollback.RevisionAnnotation, revision, hash, hash, index))
+		name, moves.RevisionAnnotation, revision, hash, hash, index))
 }
 
 // updating leaves a Rollout at the pause of an update.
 func (tp *tape) updating(name string) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
-		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`, name, rollback.RevisionAnnotation))
+		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`, name, moves.RevisionAnnotation))
 }
 
 func (tp *tape) set(rollout, hash string) {

@@ -103,8 +103,8 @@ func gone(s *series.Series, in series.Interval) (series.Point, bool) {
 	return series.Point{}, false
 }
 
-// moves are the changes inside the interval, after the value that it begins with.
-func moves(s *series.Series, in series.Interval) []series.Point {
+// changesIn are the changes inside the interval, after the value that it begins with.
+func changesIn(s *series.Series, in series.Interval) []series.Point {
 	changes := s.Changes(in)
 	if _, known := s.At(in.From); known && len(changes) > 0 {
 		return changes[1:]
@@ -119,7 +119,7 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 	start, known := r.of(seriesGeneration, key).At(in.From)
 	out.known = known && start.Value != series.Text("")
 	for _, name := range kept {
-		if points := moves(r.of(name, key), in); len(points) > 0 {
+		if points := changesIn(r.of(name, key), in); len(points) > 0 {
 			out.changes[name] = points
 			out.note(points...)
 		}
@@ -141,7 +141,7 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 	}
 	for _, name := range m.Routes {
 		resource, object, _ := strings.Cut(name, "/")
-		points := moves(r.of(resource, object), in)
+		points := changesIn(r.of(resource, object), in)
 		out.routes = append(out.routes, points...)
 		out.note(points...)
 		if len(points) > 0 {
@@ -155,7 +155,7 @@ func (r *reader) observeSet(set string, in series.Interval, out *seen) {
 	if p, ok := made(r.of(seriesSet, set), in); ok {
 		out.newSets++
 		out.note(p)
-	} else if points := moves(r.of(seriesSetSpec, set), in); len(points) > 0 && len(moves(r.of(seriesSetSize, set), in)) == 0 {
+	} else if points := changesIn(r.of(seriesSetSpec, set), in); len(points) > 0 && len(changesIn(r.of(seriesSetSize, set), in)) == 0 {
 		out.changedSets++
 		out.note(points...)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/scenarios/moves"
 	"reckon.dev/reckon/scenarios/population"
-	"reckon.dev/reckon/scenarios/rollback"
 )
 
 // Names of the series, each of which is a family with one for each object.
@@ -72,7 +72,7 @@ func definitions() []series.Definition {
 	everything := regexp.MustCompile(`^(.*)$`)
 	return []series.Definition{
 		rollout(seriesRevision, func(v *series.View) series.Value {
-			return series.Text(v.Metadata.Annotations[rollback.RevisionAnnotation])
+			return series.Text(v.Metadata.Annotations[moves.RevisionAnnotation])
 		}),
 		rollout(seriesHash, func(v *series.View) series.Value { return series.Text(v.Status.CurrentPodHash) }),
 		rollout(seriesStable, func(v *series.View) series.Value { return series.Text(v.Status.StableRS) }),

@@ -50,30 +50,16 @@ func PromoteFull(_ Spec, s Status) Status {
 	return s
 }
 
-// command writes a status. A watch sees that before the controller answers, which may undo it.
-func (m *Machine) command(name string, c Command) {
-	m.world.Status = c(*m.spec, m.world.Status)
-	m.written(name)
-	m.wake("%s", name)
+var commands = map[Act]Command{
+	ActAbort: Abort, ActRetry: Retry, ActPromote: Promote, ActSkipStep: SkipStep, ActSkipAll: SkipAllSteps, ActPromoteFull: PromoteFull,
 }
 
-// Abort is the command abort.
-func (m *Machine) Abort() { m.command("abort", Abort) }
-
-// Retry is the command retry rollout.
-func (m *Machine) Retry() { m.command("retry", Retry) }
-
-// Promote is the command promote.
-func (m *Machine) Promote() { m.command("promote", Promote) }
-
-// SkipStep is the command promote --skip-current-step.
-func (m *Machine) SkipStep() { m.command("promote --skip-current-step", SkipStep) }
-
-// SkipAllSteps is the command promote --skip-all-steps.
-func (m *Machine) SkipAllSteps() { m.command("promote --skip-all-steps", SkipAllSteps) }
-
-// PromoteFull is the command promote --full.
-func (m *Machine) PromoteFull() { m.command("promote --full", PromoteFull) }
+// command writes a status. A watch sees that before the controller answers, which may undo it.
+func (m *Machine) command(act Act) {
+	m.world.Status = commands[act](*m.spec, m.world.Status)
+	m.written(string(act))
+	m.wake("%s", act)
+}
 
 // UndoTarget is the version that undo applies: revision, or the second highest when 0,
 // promoted or not. pkg/kubectl-argo-rollouts/cmd/undo/undo.go:143 (v1.8.2)

@@ -41,7 +41,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 		f.until(rs.Desired, 0)
 	}
 	if n := len(w.Sets); n > 0 {
-		f.number(min(w.Now-w.Sets[n-1].BornAt, birthsApart))
+		f.number(min(w.Now-w.Sets[n-1].BornAt, Apart))
 	}
 	f.version(w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
 		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector, w.PreviewService.Selector)
@@ -52,9 +52,6 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 	f.number(m.stalledFor())
 	return f.bytes
 }
-
-// birthsApart is how many seconds make births of ReplicaSets differ for sure.
-const birthsApart = 2
 
 // named says whether anything names a version.
 func (m *Machine) named(version string) bool {

@@ -15,8 +15,8 @@ func drawCommon(t *rapid.T) func(*Machine) {
 	pods, seconds := rapid.IntRange(0, 5).Draw(t, "pods"), rapid.IntRange(1, 700).Draw(t, "seconds")
 	moves := map[string]func(*Machine){
 		"update": func(m *Machine) {
-			if sets := m.Sets(); sets[len(sets)-1].BornAt+birthsApart > m.World().Now {
-				m.Elapse(birthsApart)
+			if sets := m.Sets(); sets[len(sets)-1].BornAt+Apart > m.World().Now {
+				m.Elapse(Apart)
 				m.Settle(settleMax)
 			}
 			m.Deploy(fmt.Sprint("v", len(m.Sets())+1))
@@ -24,11 +24,11 @@ func drawCommon(t *rapid.T) func(*Machine) {
 		"undo":          func(m *Machine) { m.Undo(0) },
 		"ready current": func(m *Machine) { m.Ready(m.Status().Current, pods) },
 		"ready stable":  func(m *Machine) { m.Ready(m.Status().Stable, pods) },
-		"abort":         (*Machine).Abort,
-		"retry":         (*Machine).Retry,
-		"promote":       (*Machine).Promote,
-		"full":          (*Machine).PromoteFull,
-		"skip":          (*Machine).SkipStep,
+		"abort":         func(m *Machine) { m.command(ActAbort) },
+		"retry":         func(m *Machine) { m.command(ActRetry) },
+		"promote":       func(m *Machine) { m.command(ActPromote) },
+		"full":          func(m *Machine) { m.command(ActPromoteFull) },
+		"skip":          func(m *Machine) { m.command(ActSkipStep) },
 		"elapse":        func(m *Machine) { m.Elapse(seconds) },
 		"scale":         func(m *Machine) { m.SetReplicas(pods) },
 	}

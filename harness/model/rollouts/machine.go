@@ -56,6 +56,8 @@ type Machine struct {
 	steps string
 	// prompt: see Prompt.
 	prompt bool
+	// away: no controller runs.
+	away bool
 	// look is who watches, nil while a trace is kept; by is what decided what is seen.
 	look func(*World)
 	by   decided
@@ -257,6 +259,11 @@ func (m *Machine) wake(format string, args ...any) {
 // Pass lets the controller reconcile once and reports whether anything changed. The
 // ReplicaSet controller and the informers then catch up at once.
 func (m *Machine) Pass() bool {
+	if m.away {
+		m.written(m.woken)
+		m.woken = ""
+		return false
+	}
 	m.before = append(m.before[:0], m.world.Sets...)
 	before := World{Sets: m.before, State: m.world.State}
 	p := &pass{m: m, rules: m.rules, start: before}

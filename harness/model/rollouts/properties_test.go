@@ -98,17 +98,17 @@ func drawMove(t *rapid.T, m *Machine) {
 	case "ready":
 		m.Ready(version, rapid.IntRange(0, 45).Draw(t, "pods"))
 	case "abort":
-		m.Abort()
+		m.Make(Do(ActAbort))
 	case "retry":
-		m.Retry()
+		m.Make(Do(ActRetry))
 	case "promote":
-		m.Promote()
+		m.Make(Do(ActPromote))
 	case "full":
-		m.PromoteFull()
+		m.Make(Do(ActPromoteFull))
 	case "skip":
-		m.SkipStep()
+		m.Make(Do(ActSkipStep))
 	case "all":
-		m.SkipAllSteps()
+		m.Make(Do(ActSkipAll))
 	case "elapse":
 		m.Elapse(rapid.IntRange(0, 40).Draw(t, "seconds"))
 	case "analysis":
@@ -182,10 +182,7 @@ func TestWindowTakesTheLastSetWeight(t *testing.T) {
 
 // A settled machine stays as it is, and a clone does not share state.
 func TestCloneIsIndependent(t *testing.T) {
-	m := NewMachine(RulesForGroup(Group19), Spec{Replicas: 4, Steps: []Step{SetWeight(50), PauseForever()}})
-	if err := m.BringUp("v1"); err != nil {
-		t.Fatal(err)
-	}
+	m := Ramped(RulesForGroup(Group19), Spec{Replicas: 4, Steps: []Step{SetWeight(50), PauseForever()}}).Machine
 	before := m.World()
 	c := m.Clone()
 	c.Deploy("v2")

@@ -181,6 +181,19 @@ func (t Trace) Errors() []string {
 	return out
 }
 
+// Pods are those that all versions together are wanted to have.
+func (r Row) Pods() int { return sum(r.Size) }
+
+// Serving are those of them that are available.
+func (r Row) Serving() int { return sum(r.Available) }
+
+func sum(byVersion map[string]int) (total int) {
+	for _, n := range byVersion {
+		total += n
+	}
+	return total
+}
+
 // HasEvent says whether the pass sent an event with that reason.
 func (r Row) HasEvent(reason string) bool {
 	return slices.ContainsFunc(r.Events, func(e string) bool {

@@ -18,7 +18,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	case "deploy":
 		run = move(func(s *state) error { s.machine.Deploy(arg); return nil })
 	case "up":
-		run = move(func(s *state) error { return s.machine.BringUp(arg) })
+		run = move(func(s *state) error { return bringUp(s.machine, arg) })
 	case "ready":
 		return compileReady(words[1:])
 	case "elapse":
@@ -46,7 +46,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		if len(words) > 1 {
 			return nil, true, fmt.Errorf("%s takes no arguments", words[0])
 		}
-		return move(func(s *state) error { command(s.machine); return nil }), true, nil
+		return move(func(s *state) error { s.machine.Make(rollouts.Do(command)); return nil }), true, nil
 	}
 	if len(words) != 2 {
 		return nil, true, fmt.Errorf("%s VERSION", words[0])
@@ -54,14 +54,20 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	return run, true, nil
 }
 
-var commands = map[string]func(*rollouts.Machine){
-	"abort":           (*rollouts.Machine).Abort,
-	"retry":           (*rollouts.Machine).Retry,
-	"promote":         (*rollouts.Machine).Promote,
-	"promote-full":    (*rollouts.Machine).PromoteFull,
-	"skip-step":       (*rollouts.Machine).SkipStep,
-	"skip-all":        (*rollouts.Machine).SkipAllSteps,
-	"analysis-passed": (*rollouts.Machine).PassAnalysis,
+var commands = map[string]rollouts.Act{
+	"abort": rollouts.ActAbort, "retry": rollouts.ActRetry, "promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull,
+	"skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll, "analysis-passed": rollouts.ActPass,
+}
+
+// bringUp deploys a version and lets come all that it waits for.
+func bringUp(m *rollouts.Machine, version string) error {
+	p := rollouts.Player{Machine: m}
+	p.Make(rollouts.Deploy(version))
+	if p.Walk(version, true, nil); m.Status().Stable != version {
+		return fmt.Errorf("%s was never promoted", version)
+	}
+	m.Elapse(rollouts.Apart)
+	return nil
 }
 
 func move(do runFunc) runFunc {

@@ -37,7 +37,7 @@ func (c Case) Name() string {
 func (c Case) Check(rules rollouts.Rules) []error {
 	s := &state{c: c, rules: rules}
 	if c.Kind == "rollback" {
-		s.trace = rollouts.RollbackWindow(rules, c.Spec, c.Opts)
+		s.trace = rollouts.RollbackWindow(rules, c.Spec, c.Opts).Trace
 	} else {
 		s.machine = rollouts.NewMachine(rules, c.Spec)
 	}
