@@ -116,7 +116,7 @@ baselines: baselines-rollouts baselines-kubernetes baselines-istiod baselines-is
 
 baselines-rollouts: build
 	rm -rf bin/baselines
-	for drill in rollback-versions rollback-controls rollouts-noop rollouts-catalogue-a rollouts-catalogue-b; do \
+	for drill in rollback-versions rollback-controls rollouts-noop rollouts-reports rollouts-moves rollouts-catalogue-a rollouts-catalogue-b; do \
 	  $(RECKON) run $$drill --parallel 4 --results bin/baselines || exit 1; done
 	$(KEEP)
 

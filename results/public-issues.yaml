@@ -32,6 +32,56 @@ issues:
   - drill: rollouts-noop
     cell: upgrade-noop[1.9 to 1.10]
     shows: [fleet under v1.10.1, disturbed]
+- url: https://github.com/argoproj/argo-rollouts/issues/3724
+  about: a preview that loses a pod has its prePromotionAnalysis ended, which counts as a success, and is promoted
+  bad: up to v1.8.3
+  good: v1.8.4 and v1.9.0
+  runs:
+  - drill: rollouts-reports
+    cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.7.2]
+    shows: [analysis-2, active, abort]
+  - drill: rollouts-reports
+    cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.8.3]
+    shows: [analysis-2, active, abort]
+  - drill: rollouts-reports
+    cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.9.2]
+    shows: [analysis-2, active, abort]
+- url: https://github.com/argoproj/argo-rollouts/issues/5006
+  about: in the first update after pingPong is switched on the stable Service selects the canary too, which gets 33 % at a weight of 20
+  bad: no release is named
+  good: none known (fix proposed in argoproj/argo-rollouts#4994)
+  runs:
+  - drill: rollouts-reports
+    cell: rollout[5006 ping-pong,argo-rollouts=v1.7.2]
+    shows: [stable-to, overload]
+  - drill: rollouts-reports
+    cell: rollout[5006 ping-pong,argo-rollouts=v1.10.1]
+    shows: [stable-to, overload]
+- url: https://github.com/argoproj/argo-rollouts/issues/4607
+  about: idle stable pods dilute the mean, so that an autoscaler does not answer to a canary that is overloaded
+  bad: no release is named
+  good: none known
+  runs:
+  - drill: rollouts-reports
+    cell: rollout[4607 a diluted average,argo-rollouts=v1.9.2]
+    shows: [desired, usage]
+- url: https://github.com/argoproj/argo-rollouts/issues/3910
+  about: steps mix pauses without an end and pauses of a bare number, which is seconds
+  bad: no fault; asked of v1.7.2
+  good: all
+  runs:
+  - drill: rollouts-reports
+    cell: rollout[3910 pauses,argo-rollouts=v1.7.2]
+    shows: [steps, paused]
+- url: https://github.com/argoproj/argo-rollouts/issues/4709
+  about: the name of a VirtualService is cut at its first dot, and what follows is taken for its namespace
+  bad: up to v1.9
+  good: v1.10
+  source: the fix cuts at the last dot, so that name.namespace.svc.cluster.local, which resolves up to v1.9, does not any more (utils/istio/istio.go:40, v1.10.1)
+  runs:
+  - drill: rollouts-reports
+    cell: upgrade-noop[4709 names]
+    shows: [fleet under v1.10.1, shop/long]
 - url: https://github.com/argoproj/argo-rollouts/issues/4841
   about: an abort with dynamicStableScale and minPodsPerReplicaSet leaves the weight and the canary where they are
   bad: v1.9.0

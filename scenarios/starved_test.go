@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +35,15 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 		slices.SortStableFunc(tp.Facts, func(a, b recording.Fact) int { return cmp.Compare(a.T, b.T) })
 		if v := tp.Verdict(); v.Outcome != c.want {
 			t.Errorf("%s: %s, want %s: %v", name, v.Outcome, c.want, v.Reasons)
+		}
+	}
+}
+
+// Both ran beside twenty times more work than the machine could do.
+func TestProxiesThatPileUpTellNothing(t *testing.T) {
+	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
+		if v := doctored.Load(t, dir).Verdict(); v.Outcome != judge.Undecided || !strings.Contains(v.Reasons[0], "too slow to tell") {
+			t.Errorf("%s: %s: %q", dir, v.Outcome, v.Reasons)
 		}
 	}
 }

@@ -44,13 +44,13 @@ var workloads = []schema.GroupVersionResource{
 // What a run with Argo Rollouts records beside that.
 var rollouts = []schema.GroupVersionResource{
 	v1alpha1.RolloutGVR,
+	v1alpha1.AnalysisRunGVR,
 	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "virtualservices"},
 	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
 }
 
 // What a run with several versions of it records beside that.
 var upgraded = []schema.GroupVersionResource{
-	{Group: "argoproj.io", Version: "v1alpha1", Resource: "analysisruns"},
 	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 }
 

@@ -34,3 +34,25 @@ func starved(set *series.Set) string {
 	}
 	return ""
 }
+
+// acceptLimit is far more than a replica takes to accept a connection while the machine keeps
+// up: 0.05 s were measured, and 3.4 s with twenty times more to do than it could.
+const acceptLimit = time.Second
+
+// Excused is a finding about proxies that connect in an interval. One that is broken is untold
+// where the machine did not keep up with them.
+func Excused(f Finding, set *series.Set, in series.Interval) Finding {
+	if f.Status != Broken || set.Fleet == nil {
+		return f
+	}
+	var longest time.Duration
+	for _, a := range set.Fleet.Attempts {
+		if in.Contains(a.From) {
+			longest = max(longest, a.Accepted-a.From)
+		}
+	}
+	if longest <= acceptLimit {
+		return f
+	}
+	return Untold("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Why)
+}

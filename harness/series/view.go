@@ -45,6 +45,8 @@ type View struct {
 		Subsets []Subset `json:"subsets"`
 		// Lease.
 		HolderIdentity string `json:"holderIdentity"`
+		// Rollout
+		RestartAt string `json:"restartAt"`
 		// Service: a map of labels. Workloads: a LabelSelector.
 		Selector json.RawMessage `json:"selector"`
 	} `json:"spec"`
@@ -79,8 +81,10 @@ type View struct {
 		PauseConditions  []struct {
 			Reason string `json:"reason"`
 		} `json:"pauseConditions"`
-		Canary struct {
-			Weights struct {
+		RestartedAt string `json:"restartedAt"`
+		Canary      struct {
+			StablePingPong string `json:"stablePingPong"`
+			Weights        struct {
 				Canary struct {
 					Weight int `json:"weight"`
 				} `json:"canary"`

@@ -39,7 +39,9 @@ func reachOf(m rollout.Move) (reach, error) {
 	switch {
 	case m.Lose != nil || m.Regain != nil:
 		return reach{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
-	case m.Controller != "" || m.Word == rollout.Restart:
+	case m.Set != nil || m.Load != nil || slices.Contains([]string{rollout.Pass, rollout.Fail, rollout.Unpin, rollout.RestartPods}, m.Word):
+		return reach{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
+	case m.OfController():
 		return reach{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
 	case m.Word == rollout.Apply:
 		return reach{}, fmt.Errorf("%s: there is no manifest here; write what it changes, and by git if Git applies it", m)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
@@ -24,6 +25,21 @@ type Stub struct {
 	Manifest string
 	// Kind is that of a reading.
 	Kind schema.GroupVersionKind
+}
+
+// PodMetrics is what the stub serves, and the autoscaler asks for
+// (k8s.io/metrics/pkg/apis/metrics/v1beta1/types.go:75, v0.37.2).
+var PodMetrics = Stub{
+	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
+}
+
+// PodReading is what that API says of a pod, with quantities by resource.
+func PodReading(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
+	object := PodMetrics.Reading(pod.Namespace, pod.Name)
+	object.Object["timestamp"], object.Object["window"] = at.UTC().Format(time.RFC3339), "10s"
+	object.Object["containers"] = []any{map[string]any{"name": pod.Spec.Containers[0].Name, "usage": usage}}
+	object.SetLabels(pod.Labels)
+	return object
 }
 
 // Serve makes the API and waits until it answers.

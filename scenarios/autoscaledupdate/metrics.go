@@ -8,18 +8,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/stage"
 	"reckon.dev/reckon/scenarios/autoscaled"
 )
-
-// podMetrics is what the stub serves, and the autoscaler asks for
-// (k8s.io/metrics/pkg/apis/metrics/v1beta1/types.go:75, v0.37.2).
-var podMetrics = autoscaled.Stub{
-	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
-}
 
 // refresh is how often the counters move on: more often than the autoscaler looks.
 const refresh = 2 * time.Second
@@ -73,7 +66,7 @@ func (m *meter) follow(ctx context.Context, pods []*corev1.Pod) error {
 		m.note(pod.Name, true)
 	}
 	for name := range gone {
-		if err := m.st.Client.Delete(ctx, podMetrics.Reading(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
+		if err := m.st.Client.Delete(ctx, autoscaled.PodMetrics.Reading(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		m.note(name, false)
@@ -97,14 +90,7 @@ func (m *meter) advance(ctx context.Context, pods []*corev1.Pod) error {
 
 // object is what the metrics API says of a pod.
 func (m *meter) object(pod *corev1.Pod) *unstructured.Unstructured {
-	object := podMetrics.Reading(pod.Namespace, pod.Name)
-	object.Object["timestamp"], object.Object["window"] = m.st.Clock.Now().UTC().Format(time.RFC3339), "10s"
-	object.Object["containers"] = []any{map[string]any{
-		"name":  pod.Spec.Containers[0].Name,
-		"usage": map[string]any{memory: fmt.Sprintf("%dMi", m.usage), pulse: fmt.Sprint(m.pulse)},
-	}}
-	object.SetLabels(pod.Labels)
-	return object
+	return autoscaled.PodReading(pod, m.st.Clock.Now(), map[string]any{memory: fmt.Sprintf("%dMi", m.usage), pulse: fmt.Sprint(m.pulse)})
 }
 
 // waitFor waits until so many pods have a reading.

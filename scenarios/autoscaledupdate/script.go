@@ -35,7 +35,7 @@ func (s Scenario) Script(ctx context.Context, params any, st *stage.Stage) error
 		}()
 		return nil
 	}
-	if err := w.Step(StepMeter, func(ctx context.Context) error { return podMetrics.Serve(ctx, st) })(ctx); err != nil {
+	if err := w.Step(StepMeter, func(ctx context.Context) error { return autoscaled.PodMetrics.Serve(ctx, st) })(ctx); err != nil {
 		close(done)
 		return err
 	}

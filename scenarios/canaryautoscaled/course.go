@@ -68,7 +68,7 @@ func (c *course) grow(name, version string) {
 // share lets pods of v1 become ready until one is missing of those that the rest of the
 // traffic needs (rollout/trafficrouting.go:138, v1.8.2), and then that one.
 func (c *course) share() {
-	rules := rollouts.RulesForGroup(rollouts.Group110)
+	rules := c.Machine.Rules()
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
 	needs := rules.StableNeeds(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {

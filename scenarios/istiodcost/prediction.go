@@ -111,13 +111,24 @@ func (p *Params) memoryClaims(laws laws) []judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
 			Check: judge.Bound{Of: of, Extreme: judge.Greatest, Low: low, High: high, Unit: "MB", Window: series.Window{From: step, To: step}}}
 	}
+	ramp := claim("ramp", "proxies that come one by one take little memory beside it", footprint.Ramp, peakName(first), StepRamp)
+	ramp.Check = oneByOne{ramp.Check.(judge.Bound)}
 	return []judge.Claim{
 		claim("live-heap", "what the heap holds follows from connections and endpoints", footprint.Live, liveName(heapRamp), StepRampHeap, basisHeap),
 		claim("live-heap-again", "and is the same whether they came one by one or at once", footprint.Live, liveName(heapBack), StepBackHeap, basisHeap),
-		claim("ramp", "proxies that come one by one take little memory beside it", footprint.Ramp, peakName(first), StepRamp),
+		ramp,
 		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected", footprint.Push, peakName(first), StepPush),
 		claim("burst", "and so does the connecting of all at once", footprint.Burst, peakName(second), StepBurst),
 	}
+}
+
+// oneByOne is a bound that holds unless proxies pile up, as they do on a machine that is too slow.
+type oneByOne struct{ judge.Bound }
+
+func (c oneByOne) Eval(set *series.Set) (judge.Finding, error) {
+	f, err := c.Bound.Eval(set)
+	in, _ := set.Resolve(c.Window)
+	return judge.Excused(f, set, in), err
 }
 
 func (p *Params) guard(limits map[string]float64, laws laws) judge.Guard {

@@ -123,7 +123,7 @@ func (k key) admissions(set *series.Set, in series.Interval) (judge.Finding, err
 	case float64(most) < low || float64(most) > high:
 		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d proxies were admitted within %s, expected %.0f to %.0f: %.0f a second", most, k.span(), low, high, limit)
 	}
-	return f, nil
+	return judge.Excused(f, set, in), nil
 }
 
 // busiest is the most of some times that lie within a span.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"golang.org/x/mod/semver"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -39,7 +40,7 @@ func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
 		return nil
 	}
 	for _, v := range s.Versions {
-		if s.Ramp > 0 && (mv.Act != rollouts.ActReady || v != mv.Version) {
+		if mv.Act == rollouts.ActRestart || s.Ramp > 0 && (mv.Act != rollouts.ActReady || v != mv.Version) {
 			pods.Freeze(v)
 		}
 	}
@@ -68,7 +69,13 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 	case rollouts.ActWeight:
 		return s.editWeight(ctx, mv.Count)
 	case rollouts.ActPass:
-		return s.passAnalyses(ctx)
+		return s.endAnalyses(ctx, `{"spec":{"terminate":true}}`) // one without a measurement is successful then
+	case rollouts.ActFail:
+		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"the script says so"}}`)
+	case rollouts.ActRestart:
+		return s.patch(ctx, ro, fields{"restartAt": metav1.NewTime(s.Stage.Clock.Now())})
+	case rollouts.ActUnpin:
+		return s.unpin(ctx, ro)
 	case rollouts.ActStop:
 		return s.Stage.Controller.Stop(ctx)
 	case rollouts.ActKill:
@@ -80,8 +87,17 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 		s.running = cmp.Or(mv.Version, s.running)
 		return s.Stage.Controller.Start(ctx, s.running)
 	}
-	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil { // commands patch what they see
+	return s.command(ctx, ro, mv)
+}
+
+// command patches the Rollout by what it is now.
+func (s *Script) command(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.Move) error {
+	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
 		return fmt.Errorf("the Rollout is not there: %w", err)
+	}
+	if before := ro.DeepCopy(); mv.Act == rollouts.ActEdit {
+		specify(&ro.Spec, *mv.Spec)
+		return s.Stage.Client.Patch(ctx, ro, client.MergeFrom(before))
 	}
 	c := argorollouts.CommandsOf(s.Stage.Client, scenario.ModelVersion(s.running))
 	return map[rollouts.Act]func(context.Context, *v1alpha1.Rollout) error{
@@ -135,9 +151,22 @@ func (s *Script) editWeight(ctx context.Context, weight int) error {
 	return s.Stage.Client.Patch(ctx, vs, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
 
-// passAnalyses ends every analysis that runs: one without a measurement then counts as
-// successful (analysis/analysis.go, assessRunStatus, v1.8.3).
-func (s *Script) passAnalyses(ctx context.Context) error {
+// unpin takes the hash out of the selector of the stable or active Service. That wakes no
+// controller (service/service.go:169, v1.8.2), so an annotation does, when its watch has had time.
+func (s *Script) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
+	name := cmp.Or(s.names().active, s.names().stable)
+	if now := s.now(); pingIsStable(&now.rollout) {
+		name = s.names().canary
+	}
+	err := s.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
+	if err := cmp.Or(err, s.Stage.Still(ctx, Rollouts, settled, restLimit)); err != nil {
+		return err
+	}
+	return s.Stage.Client.Patch(ctx, ro, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
+}
+
+// endAnalyses patches every analysis that runs.
+func (s *Script) endAnalyses(ctx context.Context, patch string) error {
 	runs := &v1alpha1.AnalysisRunList{}
 	if err := s.Stage.Client.List(ctx, runs, client.InNamespace(s.Stage.Namespace)); err != nil {
 		return fmt.Errorf("listing the analyses: %w", err)
@@ -146,8 +175,8 @@ func (s *Script) passAnalyses(ctx context.Context) error {
 		if run.Status.Phase.Completed() {
 			continue
 		}
-		if err := s.patch(ctx, &run, fields{"terminate": true}); err != nil {
-			return err
+		if err := s.Stage.Client.Patch(ctx, &run, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
+			return fmt.Errorf("ending analysis %s: %w", run.Name, err)
 		}
 	}
 	return nil

@@ -129,6 +129,8 @@ const (
 	real   = "testdata/real-"
 	listed = "../../results/baselines/rollouts-catalogue-b/"
 	scaled = "../../results/baselines/rollouts-catalogue-a/canary-autoscaled-"
+	told   = "../../results/baselines/rollouts-reports/rollout-"
+	moved  = "../../results/baselines/rollouts-moves/"
 	flight = "../../results/baselines/rollouts-mid-flight/upgrade-mid-flight-"
 
 	update, load, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", moves.StepQuiet
@@ -146,6 +148,13 @@ var alterations = map[string]map[string][]alteration{
 		"steps":    {rollout.from("5: retry", 4, "status", "currentStepIndex")},
 		"final-v2": {sets.from("5: retry", 1, "status", "availableReplicas")},
 		"size-v1":  {sets.again("5: retry", 13, "spec", "replicas")},
+	},
+	told + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {as("v1.8.4")}, "active": {as("v1.9.2")}},
+	told + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.from("3: promote", "ping", "status", "canary", "stablePingPong")}},
+	moved + "restarted-and-edited-argo-rollouts-v1.8.2-1": {
+		"restarted-1": {unsay("restarting Pod")},
+		"least-1":     {sets.from("1: restart pods", 7, "status", "availableReplicas")},
+		"desired":     {scaler.from("6: load 150", 8, "status", "desiredReplicas")},
 	},
 	real + "v1.8.2-abort": {
 		"abort-weights":  {routes.from("abort", nil)},

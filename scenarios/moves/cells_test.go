@@ -2,6 +2,10 @@ package moves_test
 
 // cells are parameters beside the defaults that reach all branches of the predictions.
 var cells = map[string][]string{
+	"rollout": {
+		"", "script: [update, unpin stable]", "script: [update, stop controller, promote, lose 2 stable, restart controller]",
+		"script: [update, {set: {dynamicStableScale: true}}, apply again]", "steps: [50, analysis], script: [update, analysis fails, retry, analysis passes]",
+	},
 	"blue-green": {
 		"", "previewReplicaCount: 0", "approval: none", "approval: seconds", "approval: seconds, promoteEarly: true", "course: abort",
 		"course: abort, abortScaleDownDelaySeconds: 0", "course: retry", "course: retry, previewReplicaCount: 0", "course: superseded",
@@ -102,6 +106,10 @@ var cells = map[string][]string{
 
 // refused are parameters that cannot be used on v1.8.2. What is said of them is in the golden files.
 var refused = map[string][]string{
+	"rollout": {
+		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]", "routing: subsets, script: [unpin stable]",
+		"routing: none, script: [{set: {dynamicStableScale: true}}]",
+	},
 	"blue-green": {
 		"course: updates", "previewReplicaCount: 5", "course: superseded-approved, previewReplicaCount: 0", "promoteEarly: true",
 		"promoteFull: true", "missingPods: 1", "course: retry, abortScaleDownDelaySeconds: 2",

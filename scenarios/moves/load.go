@@ -13,14 +13,17 @@ type load struct {
 	share, available []float64
 }
 
-// spread gives each available pod as much as any other. Without one all of it is lost.
-func (l *load) spread() {
+// give leads a part of the traffic to a version, or, as a selector without a hash does, to all
+// available pods alike. Without one it is lost.
+func (l *load) give(version, percent int) {
 	total := l.total()
 	for i, n := range l.available {
-		l.share[i] = 100 * n / max(total, 1)
-	}
-	if total == 0 && len(l.share) > 0 {
-		l.share[0] = 100
+		switch {
+		case version < 0 && total > 0:
+			l.share[i] += float64(percent) * n / total
+		case i == max(version, 0):
+			l.share[i] += float64(percent)
+		}
 	}
 }
 
@@ -66,19 +69,14 @@ func (l *load) nobody() float64 {
 // route gives each version its share of the traffic. Versions are where they stand in the
 // load, -1 for none.
 func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
-	give := func(version, percent int) {
-		if version >= 0 {
-			l.share[version] += float64(percent)
-		}
-	}
 	switch l.weight = float64(weight); {
 	case spec.BlueGreen != nil:
-		give(active, 100)
+		l.give(active, 100)
 	case spec.Routing == rollouts.RoutingNone:
-		l.spread()
+		l.give(-1, 100)
 	default:
-		give(stable, 100-weight)
-		give(canary, weight)
+		l.give(stable, 100-weight)
+		l.give(canary, weight)
 	}
 }
 

@@ -63,7 +63,7 @@ func (p *Plan) create(ctx context.Context, st *stage.Stage) error {
 
 // manifests are the paths of what is there before the Rollout.
 func (p *Plan) manifests() (out []string) {
-	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Analysis }) {
+	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Analysis }) || p.blueGreen() && p.Spec.BlueGreen.Analysis {
 		out = append(out, "upgrade/analysis.yaml")
 	}
 	switch {
@@ -142,7 +142,9 @@ func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	}
 	delay, abort := positive(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
 	if b := out.Strategy.BlueGreen; b != nil {
-		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
+		if b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort; spec.BlueGreen.Analysis {
+			b.PrePromotionAnalysis = analysis()
+		}
 		return
 	}
 	c := out.Strategy.Canary
@@ -167,7 +169,7 @@ func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 		case c != nil:
 			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight), MatchTrafficWeight: c.MatchTrafficWeight}
 		case step.Analysis:
-			out[i].Analysis = &v1alpha1.RolloutAnalysis{Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: Name}}}
+			out[i].Analysis = analysis()
 		case step.Header == rollouts.HeaderSet:
 			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute, Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
 		default:
@@ -175,6 +177,11 @@ func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 		}
 	}
 	return out
+}
+
+// analysis is that of manifests/upgrade/analysis.yaml, which goes on until the script ends it.
+func analysis() *v1alpha1.RolloutAnalysis {
+	return &v1alpha1.RolloutAnalysis{Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: Name}}}
 }
 
 func int32Of(n *int) *int32 {

@@ -40,6 +40,9 @@ func (p *Plan) name() names {
 	}
 	c := strategy.Canary
 	out.canary, out.stable = c.CanaryService, c.StableService
+	if c.PingPong != nil { // at first
+		out.canary, out.stable = c.PingPong.PingService, c.PingPong.PongService
+	}
 	if c.TrafficRouting == nil {
 		return out
 	}

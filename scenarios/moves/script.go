@@ -31,6 +31,9 @@ const (
 	betweenPods = 200 * time.Millisecond
 	// settled is the same where nothing is to follow, so that it has time to.
 	settled = 1500 * time.Millisecond
+	// reaction is the same for the first pod of a rollback where passes fail: no status shows then
+	// that the controller has seen it, and whether it gets traffic is the question.
+	reaction = 5 * time.Second
 	// lookEvery is how often what the recorder has is held against what is awaited.
 	lookEvery = 50 * time.Millisecond
 )
@@ -141,6 +144,8 @@ func (s *Script) make(ctx context.Context, stop *rollouts.Stop, ahead []rollouts
 	switch within := len(ahead) > 1 && ahead[1].Title == stop.Title; {
 	case within && ahead[1].Move.Act == rollouts.ActElapse:
 		return nil
+	case stop.Title == rollouts.LegRamp && mv.Count == 1 && stop.Row.Err != "":
+		still = reaction
 	case within && ahead[1].Move.Act == rollouts.ActReady:
 		still = betweenPods
 	case s.Ramp > 0 && (idle || stop.Restless): // claims are about this very step

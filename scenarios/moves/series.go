@@ -20,6 +20,7 @@ import (
 const (
 	Rollouts         = "rollouts.argoproj.io"
 	ReplicaSets      = "replicasets.apps"
+	AnalysisRuns     = "analysisruns.argoproj.io"
 	Services         = "services"
 	VirtualServices  = "virtualservices.networking.istio.io"
 	DestinationRules = "destinationrules.networking.istio.io"
@@ -50,6 +51,8 @@ const (
 	Reconciles = "reconciles"
 	Switches   = "switches"
 	Logged     = "logged"
+	Analysing  = "analysing"
+	Restarted  = "restarted"
 	Alive      = "alive"
 )
 
@@ -105,6 +108,8 @@ func (p *Plan) definitions() []series.Definition {
 		OfLog(Writes, "what the controller wrote", Wrote),
 		OfLog(Reconciles, "passes", `"msg":"(Reconciliation completed)"`),
 		OfLog(Switches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
+		OfLog(Restarted, "pods that the controller evicts for a restart", `restarting Pod that's older`),
+		{Name: Analysing, Doc: "analyses that run", Sum: &series.SumOfObjects{Resource: AnalysisRuns, Value: func(v *series.View) (float64, bool) { return Truth(running(v)).Num, true }}},
 		OfLog(Logged, "lines of the controller's log", `^.`),
 		{Name: Alive, Unit: "s", Doc: "CPU seconds of the controller", Sample: &series.FromSample{Series: "process_cpu_seconds_total"}},
 	}
@@ -145,7 +150,23 @@ func (p *Plan) routed() []series.Definition {
 	if names.ingress != "" {
 		defs = []series.Definition{StatusWeight(Weight)}
 	}
+	if p.Spec.PingPong {
+		defs[0].Name = "weight-ping"
+		return slices.Concat(defs, to("ping", "ping", names.canary, ""), to("pong", "pong", names.stable, ""), byRole())
+	}
 	return slices.Concat(defs, to(CanaryTo, "canary", names.canary, names.canarySubset), to(StableTo, "stable", names.stable, names.stableSubset))
+}
+
+// byRole are the series of the canary's and the stable Service, where ping and pong take turns.
+func byRole() []series.Definition {
+	const turned = "ping-is-stable"
+	pick := func(in []float64) float64 { return in[1+int(in[0])] }
+	return []series.Definition{
+		OfRollout(turned, "1 while ping is the stable Service", func(v *series.View) (series.Value, bool) { return Truth(pingIsStable(v)), true }),
+		Derived(Weight, "%", "weight of the canary's Service", func(in []float64) float64 { return pick([]float64{in[0], in[1], 100 - in[1]}) }, turned, "weight-ping"),
+		Derived(CanaryTo, "", "the version that the canary's Service leads to", pick, turned, "ping", "pong"),
+		Derived(StableTo, "", "the version that the stable Service leads to", pick, turned, "pong", "ping"),
+	}
 }
 
 // StatusWeight is the canary weight that the controller has noted.
@@ -210,6 +231,14 @@ func OfLog(name, doc, expression string) series.Definition {
 // Derived is a series that is computed from others.
 func Derived(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
 	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
+}
+
+// running says whether an AnalysisRun is.
+func running(v *series.View) bool { return v.Status.Phase == string(v1alpha1.AnalysisPhaseRunning) }
+
+// pingIsStable says of a Rollout that its Services have the roles that they had not at first.
+func pingIsStable(v *series.View) bool {
+	return v.Status.Canary.StablePingPong == string(v1alpha1.PPPing)
 }
 
 // hasHeader says whether a VirtualService has the managed route.

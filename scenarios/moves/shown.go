@@ -22,7 +22,7 @@ func (p *Plan) chart(limits map[string]float64) judge.Chart {
 		panel("version that is selected", "", p.predicted(Active, "active"), judge.Line{Series: Preview, Label: "preview"})
 	case !p.Basic():
 		panel("canary weight", "%", p.predicted(Weight, "VirtualService"))
-		if p.Ask == nil { // else no claim is about it
+		if p.Ramp == 0 { // else no claim is about it
 			panel("version that traffic leads to", "", judge.Line{Series: CanaryTo, Label: "canary"}, judge.Line{Series: StableTo, Label: "stable"})
 		}
 	}
@@ -59,6 +59,9 @@ func (p *Plan) table() judge.Table {
 		events := r.Events
 		if r.Phase == rollouts.PhaseDegraded && last.Phase != r.Phase {
 			events = append(slices.Clip(events), "phase "+r.Phase)
+		}
+		if r.Analysing != last.Analysing {
+			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
 		}
 		_, routes := p.routes(&r)
 		if lost || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) || !slices.Equal(routes, before) {

@@ -19,6 +19,7 @@ type state struct {
 	sets     map[string]series.View // by version
 	versions map[string]string      // by hash
 	routes   rollouts.World
+	analyses int // that run
 }
 
 // now is the state as it was recorded last.
@@ -33,6 +34,10 @@ func (s *Script) now() state {
 	})
 	out.routes.Status.Weights.Canary = out.rollout.Status.Canary.Weights.Canary.Weight
 	s.Route(&out.routes, s.Each, func(hash string) string { return out.versions[hash] })
+	if pingIsStable(&out.rollout) {
+		out.routes.ChangeRoles()
+	}
+	s.Each(AnalysisRuns, func(v *series.View) { out.analyses += one(running(v)) })
 	return out
 }
 
@@ -82,6 +87,8 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	d.note("stable", st.versions[status.StableRS], want.Stable)
 	d.note("paused", len(status.PauseConditions) > 0, want.Paused)
 	d.note("abort", status.Abort, want.Abort)
+	d.note("analyses that run", st.analyses, one(want.Analysing))
+	d.note("restarting", st.rollout.Spec.RestartAt != status.RestartedAt, want.Restarting)
 	d.note("step", ptr.Deref(status.CurrentStepIndex, want.Index), want.Index)
 	if p.Ramp > 0 {
 		d.note("phase", status.Phase, want.Phase)
@@ -94,10 +101,15 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	if p.BySubsets() && want.Paused {
 		d.note("the reason of Progressing", Progressing(&st.rollout), rollouts.ReasonPaused)
 	}
-	if p.Basic() {
-		return d
+	if !p.Basic() {
+		d.routed(&st.routes, stop)
 	}
-	got := &st.routes
+	return d
+}
+
+// routed notes where the traffic does not go as at a stop.
+func (d *differences) routed(got *rollouts.World, stop *rollouts.Stop) {
+	want := &stop.Row
 	d.note("active", got.ActiveService.Selector, want.Active)
 	d.note("preview", got.PreviewService.Selector, want.Preview)
 	d.note("weight", got.Weight, want.Weight)
@@ -107,5 +119,4 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	if d.note("stable Service", got.StableService.Selector, want.StableService); !stop.Restless {
 		d.note("canary Service", got.CanaryService.Selector, want.CanaryService)
 	}
-	return d
 }

@@ -93,6 +93,7 @@ func (tp *tape) row(r, before rollouts.Row) {
 	tp.object(moves.DestinationRules, moves.Name, obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}}, {"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
 	tp.weight(moves.Name, r.Weight, r.Header)
 	tp.weight("drill-second", r.Second, r.Header)
+	tp.object(moves.AnalysisRuns, moves.Name, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
 	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index, "abort": r.Abort, "pauseConditions": make([]obj, int(moves.Truth(r.Paused).Num))}
 	tp.object(moves.Rollouts, moves.Name, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {

@@ -3,6 +3,7 @@ package moves
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
@@ -31,7 +32,32 @@ func (p *Plan) Traced() []judge.Claim {
 	for _, v := range p.Versions {
 		out = append(out, p.Ends("final-"+v, "the available pods of "+v+" at the end", Available(v), rollouts.RuleScaleDown))
 	}
-	return append(out, p.ending()...)
+	return slices.Concat(out, p.legwise(), p.ending())
+}
+
+// legwise claims of each leg whether an analysis outlasts it, and what a restart takes away.
+func (p *Plan) legwise() (out []judge.Claim) {
+	if !slices.ContainsFunc(p.Stops, func(s rollouts.Stop) bool { return s.Row.Analysing || s.Move.Act == rollouts.ActRestart }) {
+		return nil
+	}
+	rule := rollouts.RuleStepAnalysis
+	if p.blueGreen() {
+		rule = rollouts.RulePreAnalysis
+	}
+	for _, leg := range p.Legs() {
+		n, _, _ := strings.Cut(leg.Title, ":")
+		in, last := During(leg.Title), leg.Stops[len(leg.Stops)-1]
+		if (leg.Start.Analysing || last.Row.Analysing) && !last.Away {
+			out = append(out, p.Claim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", leg.Title), judge.Final{Of: Analysing, Want: Truth(last.Row.Analysing), Window: in}, rule))
+		}
+		if slices.ContainsFunc(leg.Stops, func(s rollouts.Stop) bool { return s.Move.Act == rollouts.ActRestart }) {
+			least, all := float64(slices.Min(leg.Sequence(rollouts.Row.Serving))), leg.Start.Pods()
+			out = append(out,
+				p.Claim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", leg.Title), judge.Count{Of: Restarted, Min: all, Max: all, Witness: Logged, Window: in}, rollouts.RuleRestart),
+				p.Claim("least-"+n, "the fewest that are available meanwhile", judge.Bound{Of: Available(leg.Start.Current), Extreme: judge.Least, Low: least, High: least, Unit: "pods", Window: in}, rollouts.RuleRestart))
+		}
+	}
+	return out
 }
 
 // routing claims where the traffic goes.
@@ -49,6 +75,8 @@ func (p *Plan) routing() []judge.Claim {
 	target, rule := "Service", rollouts.RuleServices
 	if p.BySubsets() {
 		target, rule = "subset", rollouts.RuleSubsetGuard
+	} else if p.Spec.PingPong {
+		rule = rollouts.RulePingPong
 	}
 	leads := target + " leads to exactly these versions, in this order"
 	out := append([]judge.Claim{p.Weights(), p.Indices()}, p.canaryTo("the canary "+leads, rule)...)

@@ -1,11 +1,11 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -34,8 +34,13 @@ type Course struct {
 	pace pace
 	// notes are what somebody who wrote the script may not have thought of.
 	notes []string
-	// late is why a move may come too late for what it is about, nil if none may.
-	late error
+	// at is the move under way, refused why the first one cannot be played, nil if all can.
+	at      Leg
+	refused error
+	// away: no controller runs. analysed: the script says how analyses end.
+	away, analysed bool
+	// looks are those of an autoscaler, by the title of their step.
+	looks map[string]look
 	// Restless: after a move the controller did not come to rest.
 	Restless bool
 }
@@ -90,16 +95,24 @@ func (c *Course) Clone() *Course {
 }
 
 func (c *Course) play(script Script) {
+	c.analysed = script.analyses() && slices.ContainsFunc(c.given.Steps, func(s rollouts.Step) bool { return s.Analysis })
 	for _, l := range script.Legs() {
-		c.player.Title = l.Title
-		if l.last > 0 && c.late == nil {
-			c.late = c.inTime(l.last, l.Move)
+		c.player.Title, c.at = l.Title, l
+		if what, left := c.passing(); what != "" && l.last > 0 {
+			c.refuse("%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, leastTime)
 		}
-		c.Take(l.Move)
-		if !l.Hurried {
+		if c.Take(l.Move); !l.Hurried {
 			c.Follow(l.Until)
 		}
 	}
+	if c.away {
+		c.refuse("no controller runs at the end, expected %s after it", Restart)
+	}
+}
+
+// refuse notes that the move under way cannot be played.
+func (c *Course) refuse(format string, args ...any) {
+	c.refused = cmp.Or(c.refused, scenario.Refuse(fmt.Sprintf("script[%d]", c.at.last), "%s: %s", c.at.Move, fmt.Sprintf(format, args...)))
 }
 
 // A Leg is a move, and what is waited for before the next one.
@@ -150,15 +163,6 @@ func (c *Course) Take(move Move) {
 
 // leastTime is how long a state must last, in seconds, for a move to be sure to find it.
 const leastTime = 10
-
-// inTime refuses a move over a state that may be over when it is made.
-func (c *Course) inTime(i int, move Move) error {
-	what, left := c.passing()
-	if what == "" {
-		return nil
-	}
-	return scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: %s ends by itself after %d s, perhaps before that is done; expected %d s or more", move, what, left, leastTime)
-}
 
 // Passing says whether the present state may be over before a move is made.
 func (c *Course) Passing() bool {
@@ -248,166 +252,6 @@ func (c *Course) freeze(size int) {
 	}
 }
 
-// make does what a move says.
-func (c *Course) make(move Move) {
-	switch {
-	case move.Word != "":
-		c.command(move)
-	case move.Lose != nil:
-		c.lose(*move.Lose)
-	case move.Regain != nil:
-		c.regain(*move.Regain)
-	case move.Scale != nil:
-		c.do(rollouts.Scale(*move.Scale))
-	case move.Steps != nil:
-		c.edit(*move.Steps)
-	case move.Controller != "":
-		c.do(rollouts.Move{Act: rollouts.ActController, Version: move.Controller})
-	case move.Wait != nil:
-		c.do(rollouts.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))
-	}
-}
-
-func (c *Course) edit(steps subject.Steps) {
-	c.steps = steps
-	c.do(rollouts.Move{Act: rollouts.ActSteps, Steps: steps.Model()})
-}
-
-// command makes a move that is a word.
-func (c *Course) command(move Move) {
-	status := c.Machine().Status()
-	switch move.Word {
-	case Update:
-		c.updated = fmt.Sprintf("v%d", len(c.versions)+1)
-		c.deploy(c.updated)
-		return
-	case Apply:
-		c.apply()
-		return
-	case DropWeight:
-		steps, ok := WithoutLastWeight(c.steps)
-		if !ok {
-			c.note("no step sets a weight, so nothing happens")
-			return
-		}
-		c.edit(steps)
-		return
-	case RollBack:
-		version, ok := rollouts.UndoTarget(c.Machine().World().Sets, move.Revision)
-		if !ok {
-			c.note("there is no version to go back to, so nothing happens")
-			return
-		}
-		c.deploy(version)
-		return
-	case Promote:
-		if !status.Paused {
-			c.note("nothing is paused then: the command skips a step, if there is one left")
-		}
-	case Abort, PromoteFull, SkipStep, SkipAll:
-		if status.Stable == status.Current {
-			c.note("no update is under way then")
-		}
-	case Retry:
-		if !status.Abort {
-			c.note("nothing is aborted then")
-		}
-	}
-	c.do(rollouts.Do(acts[move.Word]))
-}
-
-// acts are those of the commands.
-var acts = map[string]rollouts.Act{
-	Restart: rollouts.ActController,
-	Promote: rollouts.ActPromote, PromoteFull: rollouts.ActPromoteFull, SkipStep: rollouts.ActSkipStep, SkipAll: rollouts.ActSkipAll, Abort: rollouts.ActAbort, Retry: rollouts.ActRetry,
-}
-
-// WithoutLastWeight leaves out the last step that sets a weight. Ok is false where none does.
-func WithoutLastWeight(steps subject.Steps) (subject.Steps, bool) {
-	for i := len(steps) - 1; i >= 0; i-- {
-		if steps[i].SetWeight != nil {
-			return slices.Concat(steps[:i], steps[i+1:]), true
-		}
-	}
-	return steps, false
-}
-
-// deploy applies a version's template.
-func (c *Course) deploy(version string) {
-	if !slices.Contains(c.versions, version) {
-		c.versions = append(c.versions, version)
-		if sets := c.Machine().World().Sets; sets[len(sets)-1].BornAt+rollouts.Apart > c.Machine().World().Now {
-			c.do(rollouts.Elapse(rollouts.Apart))
-		}
-	}
-	c.do(rollouts.Deploy(version))
-}
-
-// apply writes what the manifest has and the Rollout has not any more.
-func (c *Course) apply() {
-	spec, made := c.Machine().Spec(), c.made
-	if spec.Replicas != c.given.Replicas {
-		c.do(rollouts.Scale(c.given.Replicas))
-	}
-	if spec.StepsString() != c.given.StepsString() {
-		c.steps = c.first
-		c.do(rollouts.Move{Act: rollouts.ActSteps, Steps: c.given.Steps})
-	}
-	if c.Machine().World().Template != c.updated {
-		c.deploy(c.updated)
-	}
-	switch c.made - made {
-	case 0:
-		c.note("the Rollout is as the manifest has it, so nothing happens")
-	case 1:
-	default:
-		c.note("it differs in more than one field; they are written one after the other")
-	}
-}
-
-// version is that of a role, "" if none has it.
-func (c *Course) version(role string) string {
-	status := c.Machine().Status()
-	switch {
-	case role == Stable:
-		return status.Stable
-	case status.Current != status.Stable:
-		return status.Current
-	}
-	return ""
-}
-
-func (c *Course) lose(pods Pods) {
-	rs, ok := c.Machine().ReplicaSet(c.version(pods.Of))
-	if !ok || rs.Available == 0 {
-		c.note("there is no ready pod of a %s version then", pods.Of)
-		return
-	}
-	n := min(pods.Pods, rs.Available)
-	if n < pods.Pods {
-		c.note("there are %d then, and all of them are lost", n)
-	}
-	// No API takes several pods at once, and it would be chance which of their numbers the
-	// controller answers to: so it gets to see all.
-	for ; n > 0 && rs.Available > 0; n-- {
-		c.miss(rs.Version, c.lost[rs.Version]+1)
-		c.do(rollouts.Ready(rs.Version, rs.Available-1))
-		rs, _ = c.Machine().ReplicaSet(rs.Version)
-	}
-}
-
-func (c *Course) regain(pods Pods) {
-	version := c.version(pods.Of)
-	switch {
-	case c.lost[version] == 0:
-		c.note("no pod of a %s version is lost then", pods.Of)
-	case pods.Pods == 0:
-		c.miss(version, 0)
-	default:
-		c.miss(version, c.lost[version]-pods.Pods)
-	}
-}
-
 // mostMoves bounds what follows on one move of a script.
 const mostMoves = 5000
 
@@ -478,6 +322,9 @@ func (c *Course) grow() bool {
 
 // elapse lets the next thing come that the controller has a timer for, within some seconds.
 func (c *Course) elapse(patience int) bool {
+	if c.away { // nobody has one
+		return false
+	}
 	m := c.Machine()
 	next, found := m.NextPause()
 	for _, timer := range []func() (int, bool){m.NextDeadline, m.NextTimeout} {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/subject"
@@ -27,16 +28,27 @@ const (
 	Apply = "apply again"
 	// Restart ends the controller and starts it again.
 	Restart = "restart controller"
+	// Stop and Kill leave the Rollout without a controller, until Restart.
+	Stop = string(rollouts.ActStop)
+	Kill = string(rollouts.ActKill)
+	// Pass and Fail end the analysis that runs.
+	Pass = string(rollouts.ActPass)
+	Fail = string(rollouts.ActFail)
+	// RestartPods writes spec.restartAt.
+	RestartPods = string(rollouts.ActRestart)
+	// Unpin takes the hash out of the selector of the stable or active Service.
+	Unpin = string(rollouts.ActUnpin)
 	// DropWeight takes the last setWeight out of the steps.
 	DropWeight = "drop last weight"
 )
 
 // words lists them as they are written.
-var words = []string{Update, RollBack, Promote, PromoteFull, SkipStep, SkipAll, Abort, Retry, DropWeight, Apply, Restart}
+var words = []string{Update, RollBack, Promote, PromoteFull, SkipStep, SkipAll, Abort, Retry, DropWeight, Apply, RestartPods, Pass, Fail, Unpin, Stop, Kill, Restart}
 
 // synonyms are other ways to write a word: those of kubectl's plugin, and one word for two.
 var synonyms = map[string]string{
 	"promote --full": PromoteFull, "promote --skip-current-step": SkipStep, "promote --skip-all-steps": SkipAll, "undo": RollBack, "rollback": RollBack,
+	"restart": RestartPods, "start controller": Restart,
 }
 
 // A Move is one thing that somebody does to the Rollout, or that befalls it: a word, or
@@ -55,6 +67,9 @@ type Details struct {
 	Scale  *int               `json:"scale,omitempty"`
 	Steps  *subject.Steps     `json:"steps,omitempty"`
 	Wait   *scenario.Duration `json:"wait,omitempty"`
+	Set    *Fields            `json:"set,omitempty"`
+	// Load is what an autoscaler finds, in percent of what it wants the replicas to carry.
+	Load *int `json:"load,omitempty"`
 	// Controller is the release that takes the controller's place.
 	Controller string `json:"controller,omitempty"`
 	// Until is no move of its own: what comes next is made as soon as that much of the
@@ -94,11 +109,11 @@ const (
 )
 
 // forms are the ways to write a move that is no word.
-var forms = []string{"lose 3 canary", "regain canary", "scale 20", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
+var forms = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
 
 // expected says how a move is written.
 func expected() string {
-	return "expected " + strings.Join(words, ", ") + "; one like " + strings.Join(forms, ", ") + `; or {steps: [...]}; each but until may end with "by git", "by you" or "at once"`
+	return "expected " + strings.Join(words, ", ") + "; one like " + strings.Join(forms, ", ") + `; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
 }
 
 // UnmarshalJSON reads a word, a phrase, or a mapping with one of the fields.
@@ -119,7 +134,7 @@ func (m *Move) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("bad move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), expected())
 	}
 	if out.count() != 1 {
-		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, steps, wait, controller, until; %s", text, expected())
+		return fmt.Errorf("bad move %s: a mapping has exactly one of lose, regain, scale, load, steps, set, wait, controller, until; %s", text, expected())
 	}
 	*m = Move{Details: out}
 	return m.check()
@@ -127,7 +142,7 @@ func (m *Move) UnmarshalJSON(text []byte) error {
 
 func (d Details) count() int {
 	n := 0
-	for _, set := range []bool{d.Lose != nil, d.Regain != nil, d.Scale != nil, d.Steps != nil, d.Wait != nil, d.Controller != "", d.Until != nil} {
+	for _, set := range []bool{d.Lose != nil, d.Regain != nil, d.Scale != nil, d.Load != nil, d.Steps != nil, d.Set != nil, d.Wait != nil, d.Controller != "", d.Until != nil} {
 		if set {
 			n++
 		}
@@ -151,6 +166,10 @@ func (m Move) check() error {
 		return fmt.Errorf("regain: %d is no number of pods", m.Regain.Pods)
 	case m.Scale != nil && (*m.Scale < 0 || *m.Scale > mostReplicas):
 		return fmt.Errorf("scale: %d is no number of replicas, expected 0 to %d", *m.Scale, mostReplicas)
+	case m.Load != nil && (*m.Load < 1 || *m.Load > 10000):
+		return fmt.Errorf("load: expected 1 to 10000 percent, not %d", *m.Load)
+	case m.Set != nil:
+		return m.Set.check()
 	case m.Until != nil && (*m.Until < 0 || *m.Until > 100):
 		return fmt.Errorf("until: %d is no weight to wait for, expected 0 to 100", *m.Until)
 	case m.Controller != "" && scenario.CheckRelease("", m.Controller) != nil:
@@ -208,7 +227,7 @@ func (m *Move) phrase(verb string, args []string) error {
 			m.Regain = pods
 		}
 		return nil
-	case "scale", "until":
+	case "scale", "load", "until":
 		if len(args) != 1 {
 			return fmt.Errorf("%s: expected one number", verb)
 		}
@@ -216,11 +235,7 @@ func (m *Move) phrase(verb string, args []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %q is no number", verb, args[0])
 		}
-		if verb == "scale" {
-			m.Scale = &n
-		} else {
-			m.Until = &n
-		}
+		*map[string]**int{"scale": &m.Scale, "load": &m.Load, "until": &m.Until}[verb] = &n
 		return nil
 	case "wait":
 		m.Wait = new(scenario.Duration)
@@ -234,7 +249,7 @@ func (m *Move) phrase(verb string, args []string) error {
 		return nil
 	}
 	text := strings.Join(append([]string{verb}, args...), " ")
-	return fmt.Errorf("%q is no move%s; %s", text, nearest.Hint(text, append(slices.Clone(words), "lose", "regain", "scale", "wait", "until", "controller")), expected())
+	return fmt.Errorf("%q is no move%s; %s", text, nearest.Hint(text, append(slices.Clone(words), "lose", "regain", "scale", "load", "wait", "until", "controller")), expected())
 }
 
 // podsOf reads "3 canary", "canary 3" or "canary".
@@ -259,7 +274,7 @@ func podsOf(args []string) (*Pods, error) {
 
 // MarshalJSON writes a phrase, or a mapping where there is none.
 func (m Move) MarshalJSON() ([]byte, error) {
-	if m.Steps != nil {
+	if m.Steps != nil || m.Set != nil {
 		return json.Marshal(m.Details)
 	}
 	return json.Marshal(m.String())
@@ -281,6 +296,10 @@ func (m Move) String() string {
 		text = fmt.Sprintf("scale %d", *m.Scale)
 	case m.Steps != nil:
 		text = "edit steps to " + m.Steps.String()
+	case m.Set != nil:
+		text = "set " + m.Set.String()
+	case m.Load != nil:
+		text = fmt.Sprintf("load %d", *m.Load)
 	case m.Wait != nil:
 		text = "wait " + m.Wait.String()
 	case m.Controller != "":
@@ -297,8 +316,13 @@ func (m Move) String() string {
 	return text
 }
 
+// OfController says whether the move ends or starts one.
+func (m Move) OfController() bool {
+	return m.Controller != "" || m.Word == Restart || m.Word == Stop || m.Word == Kill
+}
+
 // Words lists the moves that need no more than their name.
 func Words() []string { return slices.Clone(words) }
 
 // Pattern matches phrases, for editors.
-const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart controller|controller [^ ]+|(lose|regain)( [0-9]+)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`
+const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`

@@ -23,7 +23,7 @@ const mostReplicas = 500
 // Params are the scenario's parameters.
 type Params struct {
 	subject.Manifest
-	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart controller, controller v1.9.2, {steps: [...]}"`
+	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart pods, analysis passes, analysis fails, load 150, unpin stable, stop controller, kill controller, restart controller, controller v1.9.2, {steps: [...]}, {set: {...}}"`
 	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
 	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
 	Steps                subject.Steps     `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
@@ -40,6 +40,11 @@ type Params struct {
 
 // A Script is the moves in their order.
 type Script []Move
+
+// analyses says whether it tells how they end; else they are successful at once.
+func (s Script) analyses() bool {
+	return slices.ContainsFunc(s, func(m Move) bool { return m.Word == Pass || m.Word == Fail })
+}
 
 // Scenario is rollout.
 type Scenario struct{ moves.Base }
@@ -61,7 +66,7 @@ func (Scenario) Summary() string {
 func (Scenario) Releases(params any) map[string][]string {
 	var out []string
 	for _, move := range params.(*Params).Script {
-		if move.Word == Restart || move.Controller != "" {
+		if move.OfController() {
 			out = append(out, move.Controller)
 		}
 	}
@@ -92,7 +97,11 @@ func (Scenario) Defaults() any {
 
 // Remarks are those on the steps and on the manifest.
 func (p *Params) Remarks() []string {
-	return slices.Concat(p.Steps.Notes(), p.Manifest.Remarks(), p.Replacements())
+	notes := p.Steps.Notes()
+	if p.Script.analyses() {
+		_, notes = p.Steps.Analysed()
+	}
+	return slices.Concat(notes, p.Manifest.Remarks(), p.Replacements())
 }
 
 // Check refuses what the controller would refuse, and a script that nobody can play.
@@ -116,7 +125,13 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	c := p.course(on.Rules, pace{})
 	plan := p.planOf(c, on.Version)
 	if p.Found == nil { // what was done to it is no plan
-		plan.Refused = cmp.Or(c.late, plan.Rests(on.Version))
+		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
+	}
+	for title, l := range c.looks {
+		plan.Ask = func(out *judge.Prediction) {
+			out.Claims = plan.Traced()
+			l.ask(plan, title, on.Guards, out)
+		}
 	}
 	return plan
 }

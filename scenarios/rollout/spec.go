@@ -1,8 +1,13 @@
 package rollout
 
 import (
+	"encoding/json"
+	"errors"
+	"strings"
+
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/moves"
@@ -14,6 +19,9 @@ func (p *Params) Model() rollouts.Spec {
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
 		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
 		AbortScaleDownDelaySeconds: moves.Set(p.AbortDelay),
+	}
+	if p.Script.analyses() {
+		out.Steps, _ = p.Steps.Analysed()
 	}
 	if p.Subject != nil {
 		p.manifest(&out, p.Subject.Object().Spec)
@@ -30,12 +38,14 @@ func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
 		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled, AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
+		out.BlueGreen.Analysis, out.MaxUnavailable = p.Subject.Analysed && p.Script.analyses(), pods(b.MaxUnavailable, p.Replicas, false)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
 		}
 		return
 	}
 	c := spec.Strategy.Canary
+	out.PingPong = c.PingPong != nil
 	out.MaxSurge, out.MaxUnavailable = pods(c.MaxSurge, p.Replicas, true), pods(c.MaxUnavailable, p.Replicas, false)
 	if t := c.ReplicaProgressThreshold; t != nil {
 		kind := rollouts.ThresholdPods
@@ -60,4 +70,36 @@ func pods(n *intstr.IntOrString, replicas int, up bool) *int {
 		return nil // which the API server refuses
 	}
 	return &out
+}
+
+// Fields are those of the Rollout that a move sets, as the parameters of their names.
+type Fields struct {
+	MinPodsPerReplicaSet *int  `json:"minPodsPerReplicaSet,omitempty"`
+	DynamicStableScale   *bool `json:"dynamicStableScale,omitempty"`
+	RollbackWindow       *int  `json:"rollbackWindow,omitempty"`
+	ScaleDownDelay       *int  `json:"scaleDownDelaySeconds,omitempty"`
+	AbortDelay           *int  `json:"abortScaleDownDelaySeconds,omitempty"`
+}
+
+func (f Fields) check() error {
+	if f == (Fields{}) || ptr.Deref(f.MinPodsPerReplicaSet, 0) < 0 || ptr.Deref(f.RollbackWindow, 0) < 0 || ptr.Deref(f.ScaleDownDelay, 1) < 1 || ptr.Deref(f.AbortDelay, 0) < -1 {
+		return errors.New("set: expected minPodsPerReplicaSet or rollbackWindow from 0, scaleDownDelaySeconds from 1, abortScaleDownDelaySeconds from -1, or dynamicStableScale")
+	}
+	return nil
+}
+
+// over is a spec with them.
+func (f Fields) over(s rollouts.Spec) *rollouts.Spec {
+	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
+	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions), ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
+	if f.AbortDelay != nil {
+		s.AbortScaleDownDelaySeconds = moves.Set(*f.AbortDelay)
+	}
+	return &s
+}
+
+// String is such as "rollbackWindow 3".
+func (f Fields) String() string {
+	text, _ := json.Marshal(f)
+	return strings.NewReplacer(`{`, "", `}`, "", `"`, "", ":", " ", ",", ", ").Replace(string(text))
 }

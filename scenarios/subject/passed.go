@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/model/rollouts"
 )
 
 // passed says of each kind of step that is passed at once what is left out with it.
@@ -87,4 +89,16 @@ func PassedKinds() []string {
 		out = append(out, p.kind)
 	}
 	return out
+}
+
+// Analysed are the steps as the model knows them where a script says how analyses and
+// experiments end, and notes on the others.
+func (s Steps) Analysed() ([]rollouts.Step, []string) {
+	out, others := s.Model(), slices.Clone(s)
+	for i, step := range s {
+		if step.Analysis != nil || step.Experiment != nil {
+			out[i], others[i] = rollouts.AnalysisStep(), Step{}
+		}
+	}
+	return out, append(others.Notes(), "analyses and experiments measure nothing and have no pods: each runs until the script ends it")
 }

@@ -158,7 +158,9 @@ func (r *reading) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.Istio
 
 func (r *reading) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
-	r.drop(at+"prePromotionAnalysis", b.PrePromotionAnalysis != nil, "it counts as successful")
+	if r.Analysed = b.PrePromotionAnalysis != nil; r.Analysed {
+		r.replace(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
+	}
 	r.drop(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")
 	r.drop(at+"antiAffinity", b.AntiAffinity != nil, "simulated pods are placed anywhere")
 	r.drop(at+"scaleDownDelayRevisionLimit", b.ScaleDownDelayRevisionLimit != nil, "the model does not know it")

@@ -46,6 +46,9 @@ type Subject struct {
 	Notes    []string `json:"notes,omitempty"`
 	Replaced []string `json:"replaced,omitempty"`
 
+	// Analysed: it has a prePromotionAnalysis.
+	Analysed bool `json:"analysed,omitempty"`
+
 	// object is Rollout, where it was read here.
 	object *v1alpha1.Rollout
 }
@@ -124,7 +127,7 @@ func Take(params any, f *fleet.Fleet) error {
 }
 
 func take(params any, f *fleet.Fleet, ro fleet.Object, given func(param string) (dir string, ok bool)) error {
-	r, err := Read(f, ro)
+	r, err := read(f, ro, params.(Holder).Source().File != "" && has(scenario.Describe(params), "script"))
 	if err == nil {
 		err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
 	}
@@ -226,7 +229,10 @@ func (r *reading) replace(format string, args ...any) {
 
 // Read checks a Rollout of a fleet, says what parameters it sets, and keeps what a cluster
 // gets.
-func Read(f *fleet.Fleet, ro fleet.Object) (*Reading, error) {
+func Read(f *fleet.Fleet, ro fleet.Object) (*Reading, error) { return read(f, ro, false) }
+
+// read is Read; itself: the drill makes that very Rollout, and not one with its values.
+func read(f *fleet.Fleet, ro fleet.Object, itself bool) (*Reading, error) {
 	r := &Reading{reading: reading{fleet: f, from: ro, Subject: &Subject{Place: ro.Place(), Name: name(ro)}}}
 	if flaw := fleet.Flaw(ro); flaw != "" {
 		return nil, errors.New(flaw)
@@ -234,7 +240,7 @@ func Read(f *fleet.Fleet, ro fleet.Object) (*Reading, error) {
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &r.typed); err != nil {
 		return nil, err
 	}
-	if err := r.suits(); err != nil {
+	if err := r.suits(itself); err != nil {
 		return nil, err
 	}
 	r.values = r.reading.values()

@@ -32,16 +32,16 @@ const (
 )
 
 // suits refuses what the model cannot follow.
-func (r *reading) suits() error {
+func (r *reading) suits(itself bool) error {
 	canary := r.typed.Spec.Strategy.Canary
 	if canary == nil {
 		return nil
 	}
 	const at = "spec.strategy.canary."
-	if canary.PingPong != nil {
-		return errors.New(at + "pingPong: the model does not know Services that take turns")
-	}
 	routing := canary.TrafficRouting
+	if canary.PingPong != nil && (!itself || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
+		return errors.New(at + "pingPong: only scenario rollout knows Services that take turns, of a manifest with one VirtualService and no other Services")
+	}
 	if routing == nil {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (r *reading) suitsIstio(istio *v1alpha1.IstioTrafficRouting) error {
 		return errors.New(at + ": names no VirtualService")
 	case len(services) > 2:
 		return fmt.Errorf(at+".virtualServices: the model knows two at most, not %d", len(services))
-	case istio.DestinationRule == nil && (canary.CanaryService == "" || canary.StableService == ""):
+	case istio.DestinationRule == nil && canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
 		return errors.New(at + ": has neither a destinationRule, nor are canaryService and stableService there to tell the versions apart by")
 	}
 	for _, vs := range services {
@@ -155,7 +155,7 @@ func (r *reading) canary(out map[string]value, canary v1alpha1.CanaryStrategy) {
 	switch {
 	case canary.TrafficRouting == nil:
 		routing = rollouts.RoutingNone
-	case canary.CanaryService == "" || canary.StableService == "":
+	case canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
 		routing = rollouts.RoutingSubsets
 	}
 	out["routing"] = at("spec.strategy.canary.trafficRouting", routing, canary.TrafficRouting != nil)

@@ -28,7 +28,7 @@ func definitions() []series.Definition {
 		}}
 	}
 	return []series.Definition{
-		number(seriesSets, moves.ReplicaSets), number(seriesAnalyses, "analysisruns.argoproj.io"),
+		number(seriesSets, moves.ReplicaSets), number(seriesAnalyses, moves.AnalysisRuns),
 		moves.OfRollout(seriesRevision, "the Rollout's revision", func(v *series.View) (series.Value, bool) {
 			return series.Text(v.Metadata.Annotations[moves.RevisionAnnotation]), true
 		}),

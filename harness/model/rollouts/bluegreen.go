@@ -18,10 +18,15 @@ func (p *pass) blueGreen() {
 		return
 	}
 	p.selects(&p.m.world.PreviewService, "preview", p.start.Template) // whatever pods it has: service.go:86
-	if !changed {
+	if changed {
+		p.m.world.Run = ""
+	} else {
+		p.restart()
 		p.scaleBlueGreen()
 		p.pauseBlueGreen()
-		p.switchActive()
+		if p.switchActive(); p.m.spec.BlueGreen.Analysis {
+			p.analysePreview()
+		}
 	}
 	p.syncBlueGreen(changed)
 }
@@ -138,6 +143,7 @@ func (p *pass) pauseBlueGreen() {
 	case s.Abort || !v.ready():
 	case p.fastTracked(v), s.CheckPoint, !v.Spec.BlueGreen.pauses():
 		p.endPause = true
+	case !p.analysed():
 	case s.Paused:
 		p.endPause = p.pauseOver(v)
 	default:
@@ -169,7 +175,7 @@ func (p *pass) switchActive() {
 		return
 	}
 	to := svc.Selector
-	if p.fastTracked(v) || p.pauseOver(v) {
+	if p.fastTracked(v) || p.pauseOver(v) && p.analysed() {
 		to = v.New.Version
 	}
 	if v.Status.Abort {
@@ -229,7 +235,7 @@ func (p *pass) checkPoint(v View) bool {
 		return false
 	case v.Status.CheckPoint:
 		return true
-	case !p.pauseOver(v):
+	case !p.pauseOver(v), !p.analysed():
 		return false
 	}
 	return v.New.Available == *preview

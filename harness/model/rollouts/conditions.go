@@ -33,7 +33,7 @@ func (p *pass) checkPaused() {
 	reason := s.Progress.Reason
 	switch aborted := reason == ReasonAborted; {
 	case aborted && !s.Abort:
-		reason = ReasonRetry
+		reason, p.retried = ReasonRetry, true
 	case aborted, p.rules.CompletedIsNotPaused && s.Stable != "" && s.FullyPromoted():
 		return
 	case s.Paused && reason != ReasonPaused:

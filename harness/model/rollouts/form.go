@@ -46,7 +46,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 	f.version(w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
 		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector, w.PreviewService.Selector)
 	f.flags(s.Abort, s.PromoteFull, s.ControllerPause, s.Paused, s.HasWeights, s.CheckPoint, s.Healthy, s.StepsHash == m.steps)
-	f.flags(delayed, w.Header, w.CanaryService.Managed, w.StableService.Managed, w.ActiveService.Managed, w.PreviewService.Managed, w.AnalysisPassed)
+	f.flags(delayed, w.Header, w.CanaryService.Managed, w.StableService.Managed, w.ActiveService.Managed, w.PreviewService.Managed, w.Run == Running)
 	f.number(s.Index, s.Weights.Canary, s.Weights.Stable, s.Counts.Replicas, s.Counts.Updated, s.Counts.Available, w.Weight, w.Second, m.pausedFor())
 	f.text(s.Progress.Reason)
 	f.number(m.stalledFor())

@@ -40,7 +40,8 @@ type State struct {
 	Subsets        Subsets `json:"subsets,omitzero"`
 	ActiveService  Service `json:"activeService,omitzero"`
 	PreviewService Service `json:"previewService,omitzero"`
-	AnalysisPassed bool    `json:"analysisPassed,omitempty"`
+	Run            Run     `json:"-"`
+	Stale          int     `json:"-"` // pods that are older than spec.restartAt
 }
 
 // A Machine is one Rollout and its controller. Its methods are moves of the environment;
@@ -237,12 +238,6 @@ func (m *Machine) Ready(version string, n int) {
 	m.wake("ready %s %d", version, rs.Available)
 }
 
-// PassAnalysis makes the running analysis step succeed.
-func (m *Machine) PassAnalysis() {
-	m.world.AnalysisPassed = true
-	m.wake("analysis passed")
-}
-
 // Elapse lets time pass. Pauses end and scale-down deadlines expire at the next pass.
 func (m *Machine) Elapse(seconds int) {
 	m.world.Now += seconds
@@ -279,7 +274,18 @@ func (m *Machine) Pass() bool {
 	if m.look == nil {
 		m.record(p, before)
 	}
+	if m.spec.PingPong && before.Status.Stable != m.world.Status.Stable {
+		m.world.ChangeRoles()
+		if m.written("roles change"); m.look == nil {
+			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // all of it is one write
+		}
+	}
 	return changed
+}
+
+// ChangeRoles: with a promotion ping and pong do, and their weights are the other role's.
+func (s *State) ChangeRoles() {
+	s.CanaryService, s.StableService, s.Weight = s.StableService, s.CanaryService, 100-s.Weight
 }
 
 // Settle lets the controller reconcile until a pass changes nothing, or max passes. It
@@ -334,7 +340,7 @@ func (m *Machine) row() Row {
 		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, Noted: w.Status.Weights.Canary, Second: w.Second, Header: w.Header,
 		Size: sizes, SizeAtWeight: sizes, Available: byVersion(w.Sets, ReplicaSet.available, last.Available),
 		Index: w.Status.Index, Stable: w.Status.Stable, Current: w.Status.Current,
-		Abort: w.Status.Abort, Paused: w.Status.Paused,
+		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.Analysing(), Restarting: w.Stale > 0,
 		CanaryService: w.CanaryService.Selector, StableService: w.StableService.Selector,
 		Subsets: w.Subsets, Active: w.ActiveService.Selector, Preview: w.PreviewService.Selector, Phase: w.Phase,
 	}

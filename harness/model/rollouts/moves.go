@@ -1,6 +1,7 @@
 package rollouts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -24,6 +25,10 @@ const (
 	ActReplicas    Act = "scale"                       // apply spec.replicas, Count
 	ActWeight      Act = "edit weight"                 // somebody else writes the VirtualService's canary weight, Count
 	ActPass        Act = "analysis passes"             // the one that runs
+	ActFail        Act = "analysis fails"              // the one that runs
+	ActRestart     Act = "restart pods"                // write spec.restartAt; the pods that come are not ready
+	ActUnpin       Act = "unpin stable"                // somebody takes the hash out of the stable or active Service
+	ActEdit        Act = "edit"                        // apply Spec
 	ActStop        Act = "stop controller"             // ask it to end
 	ActKill        Act = "kill controller"             // end it without asking
 	ActController  Act = "controller"                  // end the controller and start Version of it, "" for the same again
@@ -35,6 +40,7 @@ type Move struct {
 	Version string
 	Count   int
 	Steps   []Step
+	Spec    *Spec
 	// Until is a weight at which the next move comes at once: an operator answers to what a
 	// watch shows, also to a weight that lasts for one pass.
 	Until *int
@@ -76,7 +82,7 @@ func Do(act Act) Move { return Move{Act: act} }
 
 // Make makes a move, which the controller has yet to answer.
 func (m *Machine) Make(mv Move) {
-	switch mv.Act {
+	switch m.woken = cmp.Or(string(mv.Act), m.woken); mv.Act {
 	case ActNone:
 	case ActDeploy:
 		m.Deploy(mv.Version)
@@ -91,10 +97,18 @@ func (m *Machine) Make(mv Move) {
 	case ActWeight:
 		m.EditWeight(mv.Count)
 	case ActPass:
-		m.PassAnalysis()
+		m.end(Passed)
+	case ActFail:
+		m.end(Failed)
+	case ActEdit:
+		m.specify(*mv.Spec)
+	case ActRestart:
+		m.world.Stale = sizeOf(m.world.Sets...)
+	case ActUnpin:
+		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
+		m.written(string(mv.Act))
 	case ActStop, ActKill:
 		m.away = true
-		m.wake("%s", mv.Act)
 	case ActController:
 		rules := m.rules
 		if mv.Version != "" { // which may be "directory@release"

@@ -40,6 +40,8 @@ type pass struct {
 	endPause    bool
 	addPause    bool
 	addAbort    bool
+	// failed: an analysis has, which aborts. retried: this is the first pass after a retry.
+	failed, retried bool
 }
 
 // watched shows the world as it is now.
@@ -73,6 +75,9 @@ func (p *pass) reconcile() {
 		p.resetStatus()
 		return
 	}
+	if p.restart() {
+		return
+	}
 	p.reconcileServices()
 	if !p.reconcileTraffic() {
 		return
@@ -80,6 +85,7 @@ func (p *pass) reconcile() {
 	if !p.scale() {
 		p.pause()
 	}
+	p.analyseStep()
 	p.syncStatus()
 }
 
@@ -122,7 +128,7 @@ func (p *pass) view() View {
 	return v
 }
 
-func (p *pass) aborted() bool { return p.start.Status.Abort && !p.removeAbort }
+func (p *pass) aborted() bool { return (p.start.Status.Abort || p.failed) && !p.removeAbort }
 
 // scaled is isScalingEvent: spec.replicas is not what the new or the stable ReplicaSet
 // was last sized for. Then a pass sizes ReplicaSets and leaves services and routing alone.
@@ -154,6 +160,12 @@ func (p *pass) inWindow() bool {
 // reconcileServices points the selectors. rollout/service.go:253 (v1.8.2)
 func (p *pass) reconcileServices() {
 	v, w := p.view(), &p.m.world
+	if v.Spec.PingPong { // rollout/service.go:245 (v1.8.2)
+		if !v.Status.FullyPromoted() {
+			p.ensureService(&w.CanaryService, "canary", v.New, false)
+		}
+		return
+	}
 	p.ensureService(&w.StableService, "stable", v.Stable, true)
 	if v.rollingBackToStable() {
 		return // the stable pods could not take the load yet
@@ -186,7 +198,7 @@ func (p *pass) reconcileTraffic() bool {
 		return p.fail("recovered from panic")
 	}
 	want := p.decision.Want
-	if p.decision.Branch == "C" && (!v.Spec.DynamicStableScale || want == 0) {
+	if p.decision.Branch == "C" && !v.Spec.PingPong && (!v.Spec.DynamicStableScale || want == 0) {
 		p.ensureService(&w.CanaryService, "canary", v.Stable, false)
 	}
 	p.removeHeader()

@@ -115,8 +115,10 @@ func (p *Player) Do(mv Move) bool {
 			delete(p.Held, mv.Version)
 		}
 	}
-	m.Make(mv)
-	for rounds, passes := 0, 0; rounds < settleMax && passes < settleMax; passes++ {
+	if m.Make(mv); mv.Act == ActRestart {
+		clear(p.Held)
+	}
+	for rounds, passes := 0, 0; rounds < movesMax && passes < settleMax; passes++ {
 		changed := m.Pass()
 		if mv.Until != nil && m.Weight() >= *mv.Until || !changed && !p.ready() {
 			return true

@@ -112,7 +112,7 @@ func drawMove(t *rapid.T, m *Machine) {
 	case "elapse":
 		m.Elapse(rapid.IntRange(0, 40).Draw(t, "seconds"))
 	case "analysis":
-		m.PassAnalysis()
+		m.end(Passed)
 	case "undo":
 		m.Undo(0)
 	}
@@ -221,10 +221,12 @@ func TestVersion180HasNoStableGuard(t *testing.T) {
 }
 
 // Every branch and rule that a group has names a line.
-func TestEveryRuleHasABasis(t *testing.T) {
-	for rule := range places {
-		if b := Group110.Basis(rule); b.Line == 0 || b.Source == "" || b.Tag != "v1.10.1" {
-			t.Errorf("%s has no basis: %+v", rule, b)
+func TestEveryRuleIsRead(t *testing.T) {
+	for rule, place := range places {
+		for _, l := range lines {
+			if l.group.Basis(rule).Tag != l.tag {
+				t.Errorf("places/%s.txt: %s is not read: %s, %s", l.tag, rule, place.source, place.note)
+			}
 		}
 	}
 	if got := Group180.Basis(RuleBranchF1).String(); got != "rollout/trafficrouting.go:247 (v1.8.2)" {

@@ -1,27 +1,5 @@
 package rollouts
 
-import (
-	"fmt"
-	"strings"
-
-	"golang.org/x/mod/semver"
-)
-
-// A Group is a range of releases whose canary code behaves the same.
-type Group string
-
-// The groups, oldest first. Patch releases inside one were compared with diff.
-const (
-	Group17  Group = "1.7"
-	Group180 Group = "1.8.0-1.8.2"
-	Group183 Group = "1.8.3-1.8.5"
-	Group19  Group = "1.9"
-	Group110 Group = "1.10"
-)
-
-// Groups returns all groups, oldest first.
-func Groups() []Group { return []Group{Group17, Group180, Group183, Group19, Group110} }
-
 // A SubsetGuard is what Istio's UpdateHash does when a ReplicaSet is not fully
 // available and the Rollout names no Services (routing by DestinationRule subsets).
 type SubsetGuard string
@@ -126,110 +104,12 @@ type Rules struct {
 	// update that is completed. rollout/sync.go:589 (v1.10.1)
 	DeadlineSparesCompleted bool `rule:"progressDeadlineAbort"`
 
+	// AnalysisOutlivesPods lets an analysis before a blue-green promotion go on when the preview
+	// loses a pod; before, it was ended, and so counted as successful.
+	// rollout/analysis.go:283 (v1.9.2); from v1.8.4 on.
+	AnalysisOutlivesPods bool `rule:"prePromotionAnalysis"`
+
 	// WindowSkipsAnalysis cancels all analysis while rolling back inside the window.
 	// rollout/analysis.go:78 (v1.7.2); absent in v1.7.1.
 	WindowSkipsAnalysis bool `rule:"analysisInWindow"`
-}
-
-// RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
-func RulesForGroup(group Group) Rules {
-	rules := Rules{Group: group, SubsetGuard: SubsetGuardNone, WindowSkipsAnalysis: true}
-	if group == Group17 {
-		rules.AnyReplicaSetScales = true
-		return rules
-	}
-	rules.StableGuard = true
-	rules.CreateBeforePass = true
-	rules.EmptyCanaryLosesHeader = true
-	rules.CompletedIsNotPaused = true
-	rules.SubsetGuard = SubsetGuardErrorAny
-	if group == Group180 {
-		return rules
-	}
-	rules.SubsetGuard = SubsetGuardSkip
-	rules.OnlyRouteNeedsNoName = true
-	if group == Group183 {
-		return rules
-	}
-	rules.StableGuardOfMaxWeight = true
-	rules.SubsetGuard = SubsetGuardErrorStableCanary
-	rules.EarlyZeroWeight = true
-	rules.AbortLadder = true
-	rules.ProgressThreshold = true
-	rules.PromoteAtLeast = true
-	rules.SubsetReferenceKeepsPods = true
-	if group == Group19 {
-		return rules
-	}
-	rules.Group = Group110
-	rules.MinPodsCappedToReplicas = true
-	rules.AbortDelayAtLeast = true
-	rules.AbortDelaySyncsReplicas = true
-	rules.FastRollback = true
-	rules.DeadlineSparesCompleted = true
-	return rules
-}
-
-// read lists the releases whose source was read or compared with one that was. A later one
-// may end an abort that stands still here: with dynamicStableScale and
-// abortScaleDownDelaySeconds, upstream's main branch leads the traffic back by the stable
-// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
-var read = map[string]bool{
-	"v1.7.1": true, "v1.7.2": true,
-	"v1.8.0": true, "v1.8.2": true, "v1.8.3": true, "v1.8.4": true, "v1.8.5": true,
-	"v1.9.0": true, "v1.9.1": true, "v1.9.2": true, "v1.9.3": true,
-	"v1.10.0": true, "v1.10.1": true, "v1.10.2": true,
-}
-
-// RulesFor returns the rules of a release such as "v1.8.2". A release that nobody read
-// gets the nearest group with known false, and so does anything that is not a release
-// (a directory build), which gets the newest.
-func RulesFor(version string) (rules Rules, known bool) {
-	v := version
-	if !strings.HasPrefix(v, "v") {
-		v = "v" + v
-	}
-	if !semver.IsValid(v) {
-		return RulesForGroup(Group110), false
-	}
-	rules = RulesForGroup(groupOf(semver.Canonical(v)))
-	switch semver.Canonical(v) {
-	case "v1.7.0", "v1.7.1":
-		rules.WindowSkipsAnalysis = false
-	case "v1.8.0":
-		// v1.8.0 has the subset guard but not yet the stable guard.
-		rules.StableGuard = false
-	}
-	return rules, read[v]
-}
-
-// Nearest notes that these rules stand in for those of a version that nobody read.
-func (r Rules) Nearest(version string) string {
-	return fmt.Sprintf("the model knows no Argo Rollouts %s: the nearest group, %s, was used", version, r.Group)
-}
-
-// groupOf compares the release part only: a release candidate of 1.9 behaves as 1.9.
-func groupOf(v string) Group {
-	release, _, _ := strings.Cut(v, "-")
-	switch {
-	case semver.Compare(release, "v1.8.0") < 0:
-		return Group17
-	case semver.Compare(release, "v1.8.3") < 0:
-		return Group180
-	case semver.Compare(release, "v1.9.0") < 0:
-		return Group183
-	case semver.Compare(release, "v1.10.0") < 0:
-		return Group19
-	}
-	return Group110
-}
-
-// ParseGroup returns the group of that name.
-func ParseGroup(s string) (Group, error) {
-	for _, g := range Groups() {
-		if string(g) == s {
-			return g, nil
-		}
-	}
-	return "", fmt.Errorf("unknown version group %q (known: %v)", s, Groups())
 }

@@ -206,7 +206,7 @@ func (p *pass) referenced(version string) bool {
 	if s.HasWeights {
 		names = append(names, s.Weights.CanaryVersion, s.Weights.StableVersion)
 	}
-	if p.m.spec.Routing == RoutingServices {
+	if p.m.spec.Routing == RoutingServices && !p.m.spec.PingPong {
 		names = append(names, w.CanaryService.Selector, w.StableService.Selector)
 	} else if p.rules.SubsetReferenceKeepsPods {
 		names = append(names, w.Subsets.Canary, w.Subsets.Stable)

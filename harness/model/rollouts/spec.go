@@ -135,6 +135,8 @@ type Spec struct {
 	RoutesOmitted bool
 	// SecondService is a Rollout with a second VirtualService like the first.
 	SecondService bool
+	// PingPong lets the two Services change roles with each promotion.
+	PingPong bool
 	// BlueGreen is the blue-green strategy, nil for the canary. Steps, routing and what
 	// else is the canary's mean nothing then.
 	BlueGreen *BlueGreen
@@ -150,6 +152,8 @@ type Spec struct {
 type BlueGreen struct {
 	// PreviewReplicas is previewReplicaCount, nil for unset.
 	PreviewReplicas *int
+	// Analysis is a prePromotionAnalysis.
+	Analysis bool
 	// Approval is autoPromotionEnabled: false.
 	Approval bool
 	// AutoPromotionSeconds is how long an update waits before it is promoted by itself, 0

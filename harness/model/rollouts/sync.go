@@ -9,7 +9,7 @@ func (p *pass) resetStatus() {
 	s.Current, s.StepsHash = p.start.Template, p.m.steps
 	s.PromoteFull, s.Index = false, 0
 	p.clearPause, p.removeAbort = true, true
-	p.m.world.AnalysisPassed = false
+	p.m.world.Run = ""
 	p.rule = RuleReset
 	if v.New != nil && len(v.Spec.Steps) > 0 {
 		switch {
@@ -54,7 +54,7 @@ func (p *pass) syncStatus() {
 		// In the window this can reach n+1: the step was read before the index moved.
 		s.Index++
 		p.endPause = true
-		p.m.world.AnalysisPassed = false
+		p.m.world.Run = ""
 		p.event(EventStep, "%d/%d (%s)", s.Index, n, step)
 	}
 	p.patch()
@@ -109,7 +109,7 @@ func (p *pass) stepDone(v View, step *Step) bool {
 	case step.SetCanaryScale != nil, step.SetWeight != nil:
 		return p.rules.AtDesired(v, p.newStatus.weights())
 	case step.Analysis:
-		return p.start.AnalysisPassed
+		return p.start.Run == Passed
 	}
 	return step.Header != ""
 }

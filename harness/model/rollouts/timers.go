@@ -47,9 +47,3 @@ func (m *Machine) NextDeadline() (seconds int, ok bool) {
 	}
 	return seconds, ok
 }
-
-// Analysing says whether the controller waits for an analysis step.
-func (m *Machine) Analysing() bool {
-	s := m.Status()
-	return !s.Abort && !s.FullyPromoted() && s.Index < len(m.spec.Steps) && m.spec.Steps[s.Index].Analysis
-}

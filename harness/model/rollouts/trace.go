@@ -36,6 +36,8 @@ type Row struct {
 	Current      string
 	Abort        bool
 	Paused       bool
+	// Analysing: an analysis runs. Restarting: pods are older than spec.restartAt.
+	Analysing, Restarting bool
 	// Phase is status.phase.
 	Phase string
 	// CanaryService and StableService are the selectors, empty with subset routing.

@@ -1,0 +1,21 @@
+# The moves of scenario rollout that no catalogue makes.
+apiVersion: reckon/v1
+kind: Drill
+metadata:
+  name: rollouts-moves
+  summary: restarts of pods, analyses that pass and fail, edited fields, a load, and a controller that is away
+spec:
+  cluster: {provider: embedded, kubernetes: v1.34.3}
+  releases: {argo-rollouts: [v1.8.2, v1.10.1]}
+  scenarios:
+  - name: rollout
+    label: restarted and edited
+    params: {replicas: 8, steps: [10, pause forever], script: [restart pods, update, unpin stable, {set: {minPodsPerReplicaSet: 3}}, apply again, load 150]}
+  - name: rollout
+    label: analysed
+    params: {replicas: 4, steps: [50, analysis, 100], script: [update, analysis fails, retry, kill controller, lose 1 stable, analysis passes, restart controller]}
+  - name: rollout
+    label: blue-green
+    params:
+      rollout: "../manifests/examples/reported.yaml#analysed"
+      script: [restart pods, update, analysis fails, retry, analysis passes, update, unpin stable]

@@ -1,0 +1,37 @@
+# Public reports as data. Numbers in labels are those of argoproj/argo-rollouts.
+apiVersion: reckon/v1
+kind: Drill
+metadata:
+  name: rollouts-reports
+  summary: an analysis that loses its pod, ping-pong just switched on, a diluted average, pauses in seconds, names of VirtualServices
+spec:
+  cluster: {provider: embedded, kubernetes: v1.34.3}
+  scenarios:
+  - name: rollout
+    label: "3724 a preview loses its pod"
+    params:
+      rollout: "../manifests/examples/reported.yaml#analysed"
+      script: [update, lose 1 canary, regain canary, analysis fails]
+    matrix: {argo-rollouts: [v1.7.2, v1.8.3, v1.9.2]}
+  # A Service that has just become ping or pong has no hash in its selector.
+  - name: rollout
+    label: "5006 ping-pong"
+    params:
+      rollout: "../manifests/examples/reported.yaml#ping-pong"
+      script: [unpin stable, update, promote, update]
+    matrix: {argo-rollouts: [v1.7.2, v1.10.1]}
+  - name: rollout
+    label: "4607 a diluted average"
+    params: {replicas: 12, steps: [76, pause forever], script: [update, load 176]}
+    matrix: {argo-rollouts: [v1.9.2]}
+  - name: rollout
+    label: "3910 pauses"
+    params:
+      replicas: 5
+      routing: none
+      steps: [{setWeight: 20}, {pause: {}}, {setWeight: 40}, {pause: {duration: 10}}, {setWeight: 80}, {pause: {duration: "10"}}]
+      script: [update, promote]
+    matrix: {argo-rollouts: [v1.7.2]}
+  - name: upgrade-noop
+    label: "4709 names"
+    params: {fleet: ../manifests/examples/route-names.yaml, from: v1.9.2, to: v1.10.1}

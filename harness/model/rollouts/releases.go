@@ -1,0 +1,122 @@
+package rollouts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
+)
+
+// A Group is a range of releases whose code behaves the same, but for what patches say.
+type Group string
+
+// The groups that code names.
+const (
+	Group17  Group = "1.7"
+	Group180 Group = "1.8.0-1.8.2"
+	Group183 Group = "1.8.3-1.8.5"
+	Group19  Group = "1.9"
+	Group110 Group = "1.10"
+)
+
+// A line describes a group. To add one, append it here: TestEveryRuleIsRead then lists the
+// rules that places/TAG.txt has no line for.
+type line struct {
+	group Group
+	// first is its oldest release, tag the one at which the places of its rules were read.
+	first, tag string
+	// read are the releases whose source was read, or compared with one that was.
+	read []string
+	// change is what it does otherwise than the line before.
+	change func(*Rules)
+	// patches is what some of its releases do otherwise than tag.
+	patches func(r *Rules, release string)
+}
+
+var lines = []line{{
+	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"},
+	change: func(r *Rules) {
+		r.SubsetGuard, r.WindowSkipsAnalysis, r.AnyReplicaSetScales = SubsetGuardNone, true, true
+	},
+	patches: func(r *Rules, release string) { r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1" },
+}, {
+	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.0", "v1.8.2"},
+	change: func(r *Rules) {
+		r.SubsetGuard, r.AnyReplicaSetScales = SubsetGuardErrorAny, false
+		r.StableGuard, r.CreateBeforePass, r.EmptyCanaryLosesHeader, r.CompletedIsNotPaused = true, true, true, true
+	},
+	patches: func(r *Rules, release string) { r.StableGuard = release != "v1.8.0" },
+}, {
+	group: Group183, first: "v1.8.3", tag: "v1.8.3", read: []string{"v1.8.3", "v1.8.4", "v1.8.5"},
+	change:  func(r *Rules) { r.SubsetGuard, r.OnlyRouteNeedsNoName = SubsetGuardSkip, true },
+	patches: func(r *Rules, release string) { r.AnalysisOutlivesPods = release != "v1.8.3" },
+}, {
+	group: Group19, first: "v1.9.0", tag: "v1.9.2", read: []string{"v1.9.0", "v1.9.1", "v1.9.2", "v1.9.3"},
+	change: func(r *Rules) {
+		r.SubsetGuard, r.StableGuardOfMaxWeight, r.EarlyZeroWeight, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary, true, true, true
+		r.AbortLadder, r.ProgressThreshold, r.PromoteAtLeast, r.AnalysisOutlivesPods = true, true, true, true
+	},
+}, {
+	// A later release may end an abort that stands still here: with dynamicStableScale and
+	// abortScaleDownDelaySeconds, upstream's main branch leads the traffic back by the stable
+	// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
+	group: Group110, first: "v1.10.0", tag: "v1.10.1", read: []string{"v1.10.0", "v1.10.1", "v1.10.2"},
+	change: func(r *Rules) {
+		r.MinPodsCappedToReplicas, r.AbortDelayAtLeast, r.AbortDelaySyncsReplicas, r.FastRollback, r.DeadlineSparesCompleted = true, true, true, true, true
+	},
+}}
+
+// Groups returns all groups, oldest first.
+func Groups() (out []Group) {
+	for _, l := range lines {
+		out = append(out, l.group)
+	}
+	return out
+}
+
+// index is where a group stands in lines; an unknown one is the newest.
+func (g Group) index() (i int) {
+	for i < len(lines)-1 && lines[i].group != g {
+		i++
+	}
+	return i
+}
+
+// RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
+func RulesForGroup(group Group) (rules Rules) {
+	for _, l := range lines[:group.index()+1] {
+		l.change(&rules)
+		rules.Group = l.group
+	}
+	return rules
+}
+
+// RulesFor returns the rules of a release such as "v1.8.2". A release that nobody read gets the
+// nearest group with known false, and so does anything that is not a release (a directory
+// build), which gets the newest. A release candidate behaves as its release.
+func RulesFor(version string) (rules Rules, known bool) {
+	v := "v" + strings.TrimPrefix(version, "v")
+	release, _, _ := strings.Cut(semver.Canonical(v), "-")
+	i := len(lines) - 1
+	for release != "" && semver.Compare(release, lines[i].first) < 0 {
+		i--
+	}
+	if rules = RulesForGroup(lines[i].group); lines[i].patches != nil && release != "" {
+		lines[i].patches(&rules, release)
+	}
+	return rules, slices.Contains(lines[i].read, v)
+}
+
+// Nearest notes that these rules stand in for those of a version that nobody read.
+func (r Rules) Nearest(version string) string {
+	return fmt.Sprintf("the model knows no Argo Rollouts %s: the nearest group, %s, was used", version, r.Group)
+}
+
+// ParseGroup returns the group of that name.
+func ParseGroup(s string) (Group, error) {
+	if !slices.Contains(Groups(), Group(s)) {
+		return "", fmt.Errorf("unknown version group %q (known: %v)", s, Groups())
+	}
+	return Group(s), nil
+}

@@ -1,0 +1,129 @@
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/autoscaler"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/scenarios/autoscaled"
+	"reckon.dev/reckon/scenarios/moves"
+)
+
+// A look is one of an autoscaler of the pods' mean usage, under a load that each pod has its
+// share of. Usages are in percent of the autoscaler's target.
+type look struct {
+	// usage is that of each ready pod, by version.
+	usage         map[string]int
+	mean, busiest int
+	// load is the usage of each of the replicas if they shared it evenly.
+	load, replicas, wants int
+}
+
+// Usage is the guard of looks, and usageLimit the target with the autoscaler's tolerance.
+const (
+	Usage         = "usage"
+	usageLimit    = 110
+	usageSentence = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
+)
+
+// Guards are those of every Rollout, and that of a load.
+func (s Scenario) Guards() map[string]string {
+	out := s.Base.Guards()
+	out[Usage] = usageSentence
+	return out
+}
+
+// load lets the autoscaler look once. It does not scale down by that: it remembers the size
+// that it finds.
+func (c *Course) load(percent int) {
+	w, meter := c.Machine().World(), moves.Meter{Spec: c.Machine().Spec()}
+	l, total, pods := look{usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
+	meter.Read(&w, l.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
+	for i, rs := range w.Sets {
+		each := int(meter.Shares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
+		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.Size
+	}
+	if l.replicas == 0 || meter.Spec.BlueGreen != nil || c.looks != nil {
+		c.refuse("expected once in a script, of a canary that has replicas")
+		return
+	}
+	rules, _ := autoscaler.RulesFor("newest")
+	usage := autoscaler.Usage{Each: int64(total), Target: int64(100 * pods)} // the mean, without rounding
+	l.mean, l.wants = total/pods, rules.New(autoscaler.Bounds{Min: 1, Max: mostReplicas}, usage, l.replicas).Sync(autoscaler.Pods{Measured: pods}).Current
+	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas; the metrics API is a stub", l.busiest, pods, l.mean, l.wants)
+	c.looks = map[string]look{c.player.Title: l}
+	c.do(rollouts.Scale(l.wants))
+}
+
+// ask adds what the autoscaler wants, and what the pods use all the same.
+func (l look) ask(p *moves.Plan, title string, limits map[string]float64, out *judge.Prediction) {
+	rules, _ := autoscaler.RulesFor("newest")
+	basis := autoscaled.Key{Rules: rules}.Basis(autoscaler.RuleTolerance, autoscaler.RuleBounds)
+	out.Claims = append(out.Claims, judge.Claim{
+		ID: "desired", Sentence: "the replicas that the autoscaler wants by the mean of all pods", Basis: basis,
+		Check: judge.Final{Of: autoscaled.Desired, Want: series.Number(float64(l.wants)), Window: moves.During(title)},
+	}, p.Takes("replicas", "spec.replicas takes exactly these values, in this order", moves.Wanted, rollouts.RuleScaleStatus))
+	out.Definitions = slices.Concat(out.Definitions, autoscaled.Definitions(autoscaled.Counted), []series.Definition{
+		moves.Derived(Usage, "%", usageSentence, func(in []float64) float64 { return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1))) }, moves.Overload, moves.Wanted),
+	})
+	out.Guards = append(out.Guards, judge.Guard{ID: Usage, Sentence: usageSentence, Basis: []string{"load x overload"}, Series: Usage,
+		Limit: judge.LimitOf(limits, Usage, usageLimit), Expected: new(float64(l.busiest)), Window: moves.During(title)})
+}
+
+// Script leaves it to a real autoscaler to scale under a load.
+func (Scenario) Script(ctx context.Context, params any, st *stage.Stage) error {
+	s := moves.NewScript(params, st)
+	looks := params.(*Params).course(s.Rules, pace{}).looks
+	if looks == nil {
+		return s.Run(ctx)
+	}
+	s.Instead = func(ctx context.Context, stop rollouts.Stop) error {
+		if l, ok := looks[stop.Title]; ok && stop.Move.Act == rollouts.ActReplicas {
+			return l.make(ctx, s)
+		}
+		return s.Send(ctx, stop.Move)
+	}
+	return s.Run(ctx, moves.Step{Name: autoscaled.StepMeter, Do: func(ctx context.Context) error { return autoscaled.PodMetrics.Serve(ctx, st) }})
+}
+
+// make writes what each pod uses, and lets an autoscaler be there until it has looked.
+func (l look) make(ctx context.Context, s *moves.Script) error {
+	st, pods := s.Stage, &corev1.PodList{}
+	if err := st.Client.List(ctx, pods, client.InNamespace(st.Namespace)); err != nil {
+		return err
+	}
+	for _, pod := range pods.Items {
+		usage := l.usage[pod.Labels[stage.VersionLabel]]
+		if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }) {
+			usage = 0
+		}
+		if err := st.Client.Create(ctx, autoscaled.PodReading(&pod, st.Clock.Now(), map[string]any{"memory": fmt.Sprintf("%dMi", usage)})); err != nil {
+			return err
+		}
+	}
+	hpa, err := autoscaled.Autoscaler("workload/autoscaler.yaml", st.Namespace, 1, mostReplicas)
+	if err != nil {
+		return err
+	}
+	hpa.Spec.Metrics = hpa.Spec.Metrics[:1] // its target is 100Mi
+	s.Each(moves.Rollouts, func(v *series.View) {
+		hpa.Spec.ScaleTargetRef = autoscalingv2.CrossVersionObjectReference{APIVersion: "argoproj.io/v1alpha1", Kind: "Rollout", Name: v.Metadata.Name}
+	})
+	if err := st.Client.Create(ctx, hpa); err != nil {
+		return err
+	}
+	looked := st.Until(ctx, "a look of the autoscaler", autoscaled.Autoscalers, autoscaled.Limit, func(v *series.View) bool { return autoscaled.Rests(v.Status.DesiredReplicas)(v) })
+	if looked != nil {
+		return fmt.Errorf("%v", looked) // nothing is left to judge
+	}
+	return st.Client.Delete(ctx, hpa)
+}
