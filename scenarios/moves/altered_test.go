@@ -130,7 +130,7 @@ const (
 	listed = "../../results/baselines/rollouts-catalogue-b/"
 	scaled = "../../results/baselines/rollouts-catalogue-a/canary-autoscaled-"
 	told   = "../../results/baselines/rollouts-reports/rollout-"
-	moved  = "../../results/baselines/rollouts-moves/"
+	moved  = "../../results/baselines/rollouts-moves/rollout-"
 	flight = "../../results/baselines/rollouts-mid-flight/upgrade-mid-flight-"
 
 	update, load, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", moves.StepQuiet

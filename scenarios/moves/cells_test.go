@@ -108,7 +108,7 @@ var cells = map[string][]string{
 var refused = map[string][]string{
 	"rollout": {
 		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]", "routing: subsets, script: [unpin stable]",
-		"routing: none, script: [{set: {dynamicStableScale: true}}]",
+		"script: [scale 0, stop controller, scale 5, load 150, restart controller]", "script: [restart pods, update at once]", "routing: none, script: [{set: {dynamicStableScale: true}}]",
 	},
 	"blue-green": {
 		"course: updates", "previewReplicaCount: 5", "course: superseded-approved, previewReplicaCount: 0", "promoteEarly: true",

@@ -188,3 +188,17 @@ func TestAGuardHasOneUnit(t *testing.T) {
 		}
 	}
 }
+
+func TestNotesSayWhatAScriptComesTo(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("rollout")
+	for script, want := range map[string]string{
+		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
+		"controller " + unread:                               "the nearest group",
+		"update, analysis fails":                             "no analysis runs then",
+	} {
+		if notes := predict(t, s, input(t, s, "v1.8.2", "script: ["+script+"]")).Notes; !strings.Contains(strings.Join(notes, "; "), want) {
+			t.Errorf("%s: %q", script, notes)
+		}
+	}
+}

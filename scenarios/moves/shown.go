@@ -41,8 +41,8 @@ func (p *Plan) predicted(of, label string) judge.Line {
 	return out
 }
 
-// table is the trace as people read it: one row for each pass that changed more than that a
-// pod became available.
+// table is the trace as people read it: one row for each move, and for each pass that changed more
+// than that one of a version's missing pods became available.
 func (p *Plan) table() judge.Table {
 	head, _ := p.routes(&p.Start)
 	t := judge.Table{
@@ -52,9 +52,10 @@ func (p *Plan) table() judge.Table {
 	var before []string
 	last := p.Start
 	for _, r := range append([]rollouts.Row{p.Start}, p.Rows...) {
-		cells, lost := []string{r.Move}, false
+		cells, moved := []string{r.Move}, !slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Move, " ")[0]) && r.Move != last.Move
 		for _, v := range p.Versions {
-			cells, lost = append(cells, fmt.Sprintf("%d of %d", r.Available[v], r.Size[v])), lost || r.Available[v] < last.Available[v]
+			cells = append(cells, fmt.Sprintf("%d of %d", r.Available[v], r.Size[v]))
+			moved = moved || r.Available[v] < last.Available[v] || r.Available[v] > last.Available[v] && r.Available[v] == r.Size[v]
 		}
 		events := r.Events
 		if r.Phase == rollouts.PhaseDegraded && last.Phase != r.Phase {
@@ -64,7 +65,7 @@ func (p *Plan) table() judge.Table {
 			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
 		}
 		_, routes := p.routes(&r)
-		if lost || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) || !slices.Equal(routes, before) {
+		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) || !slices.Equal(routes, before) {
 			t.Rows = append(t.Rows, slices.Concat(cells, routes, []string{decidedBy(&r, r.Weight != last.Weight), strings.Join(events, "; ")}))
 		}
 		last, before = r, routes

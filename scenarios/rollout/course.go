@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -98,21 +97,30 @@ func (c *Course) play(script Script) {
 	c.analysed = script.analyses() && slices.ContainsFunc(c.given.Steps, func(s rollouts.Step) bool { return s.Analysis })
 	for _, l := range script.Legs() {
 		c.player.Title, c.at = l.Title, l
-		if what, left := c.passing(); what != "" && l.last > 0 {
-			c.refuse("%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, leastTime)
-		}
+		what, left := c.passing()
+		c.refuseIf(what != "" && l.last > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, leastTime)
 		if c.Take(l.Move); !l.Hurried {
 			c.Follow(l.Until)
 		}
 	}
-	if c.away {
-		c.refuse("no controller runs at the end, expected %s after it", Restart)
+	if c.refuseIf(c.away, "no controller runs at the end, expected %s after it", Restart); c.stuck() {
+		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().Current)
 	}
 }
 
-// refuse notes that the move under way cannot be played.
-func (c *Course) refuse(format string, args ...any) {
-	c.refused = cmp.Or(c.refused, scenario.Refuse(fmt.Sprintf("script[%d]", c.at.last), "%s: %s", c.at.Move, fmt.Sprintf(format, args...)))
+// refuseIf notes that the move under way cannot be played, if so.
+func (c *Course) refuseIf(so bool, format string, args ...any) bool {
+	if so && c.refused == nil {
+		c.refused = scenario.Refuse(fmt.Sprintf("script[%d]", c.at.last), "%s: %s", c.at.Move, fmt.Sprintf(format, args...))
+	}
+	return so
+}
+
+// stuck says that an update is under way which waits for nobody and nothing.
+func (c *Course) stuck() bool {
+	m := c.Machine()
+	s := m.Status()
+	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.Missing(s.Current) && !m.Missing(s.Stable) && c.at.Until == nil
 }
 
 // A Leg is a move, and what is waited for before the next one.

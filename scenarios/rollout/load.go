@@ -52,14 +52,15 @@ func (c *Course) load(percent int) {
 		each := int(meter.Shares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
 		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.Size
 	}
-	if l.replicas == 0 || meter.Spec.BlueGreen != nil || c.looks != nil {
-		c.refuse("expected once in a script, of a canary that has replicas")
+	if c.refuseIf(meter.Spec.BlueGreen != nil, "expected of a canary: the autoscaler of a blue-green Rollout sees the active pods only") ||
+		c.refuseIf(c.looks != nil, "expected once in a script") || c.refuseIf(total == 0, "no ready pod has anything of it to carry") {
 		return
 	}
 	rules, _ := autoscaler.RulesFor("newest")
 	usage := autoscaler.Usage{Each: int64(total), Target: int64(100 * pods)} // the mean, without rounding
 	l.mean, l.wants = total/pods, rules.New(autoscaler.Bounds{Min: 1, Max: mostReplicas}, usage, l.replicas).Sync(autoscaler.Pods{Measured: pods}).Current
-	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas; the metrics API is a stub", l.busiest, pods, l.mean, l.wants)
+	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
+		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub", l.busiest, pods, l.mean, l.wants, mostReplicas)
 	c.looks = map[string]look{c.player.Title: l}
 	c.do(rollouts.Scale(l.wants))
 }

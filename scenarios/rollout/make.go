@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/subject"
 )
 
@@ -27,9 +28,7 @@ func (c *Course) make(move Move) {
 		c.edit(*move.Steps)
 	case move.Set != nil:
 		spec := move.Set.over(c.Machine().Spec())
-		if spec.DynamicStableScale && (spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil) {
-			c.refuse("dynamicStableScale wants a canary with traffic routing")
-		}
+		c.refuseIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) && (spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
 		c.do(rollouts.Move{Act: rollouts.ActEdit, Spec: spec})
 	case move.Load != nil:
 		c.load(*move.Load)
@@ -38,6 +37,9 @@ func (c *Course) make(move Move) {
 	case move.Word != "":
 		c.command(move)
 	case move.Controller != "":
+		if rules, known := rollouts.RulesFor(scenario.ModelVersion(move.Controller)); !known {
+			c.note("%s", rules.Nearest(move.Controller))
+		}
 		c.do(rollouts.Move{Act: rollouts.ActController, Version: move.Controller})
 	case move.Wait != nil:
 		c.do(rollouts.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))
@@ -57,8 +59,9 @@ func (c *Course) restart() {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.Template)
 	other := func(o rollouts.ReplicaSet) bool { return o.Size > 0 && o.Version != rs.Version }
-	if c.away || !w.Status.FullyPromoted() || rs.Available < max(rs.Size, 1) || slices.ContainsFunc(w.Sets, other) {
-		c.refuse("expected under a controller, of one version whose pods are all ready: they go by their names, so that it would be chance which are first")
+	if c.refuseIf(c.away, "no controller runs that would") || c.refuseIf(rs.Size == 0, "there are none") || c.refuseIf(c.at.Hurried, "no move can follow it at once") ||
+		c.refuseIf(!w.Status.FullyPromoted() || rs.Available < rs.Size || slices.ContainsFunc(w.Sets, other),
+			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
 		return
 	}
 	c.do(rollouts.Elapse(rollouts.Apart)) // a pod of the same second is not older
@@ -110,9 +113,7 @@ func (c *Course) send(word string) {
 		}
 	case Unpin:
 		c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
-		if c.given.Routing != rollouts.RoutingServices {
-			c.refuse("no Service tells the versions apart with routing: %s", c.given.Routing)
-		}
+		c.refuseIf(c.given.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s", c.given.Routing)
 	case Retry:
 		if !status.Abort {
 			c.note("nothing is aborted then")

@@ -127,6 +127,9 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	if p.Found == nil { // what was done to it is no plan
 		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
 	}
+	if _, asked := on.Guards[Usage]; asked && c.looks == nil {
+		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
+	}
 	for title, l := range c.looks {
 		plan.Ask = func(out *judge.Prediction) {
 			out.Claims = plan.Traced()

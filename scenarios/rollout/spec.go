@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/moves"
 )
 
@@ -82,10 +84,12 @@ type Fields struct {
 }
 
 func (f Fields) check() error {
-	if f == (Fields{}) || ptr.Deref(f.MinPodsPerReplicaSet, 0) < 0 || ptr.Deref(f.RollbackWindow, 0) < 0 || ptr.Deref(f.ScaleDownDelay, 1) < 1 || ptr.Deref(f.AbortDelay, 0) < -1 {
-		return errors.New("set: expected minPodsPerReplicaSet or rollbackWindow from 0, scaleDownDelaySeconds from 1, abortScaleDownDelaySeconds from -1, or dynamicStableScale")
+	if f == (Fields{}) {
+		return errors.New("set: expected minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, scaleDownDelaySeconds or abortScaleDownDelaySeconds")
 	}
-	return nil
+	as := Scenario{}.Defaults()
+	text, _ := json.Marshal(f)
+	return cmp.Or(json.Unmarshal(text, as), scenario.CheckBounds(as))
 }
 
 // over is a spec with them.

@@ -144,3 +144,17 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 		}
 	}
 }
+
+// step draws a canary step that Rollouts accepts.
+func step(t *rapid.T) subject.Step {
+	weight := rapid.IntRange(0, 100).Draw(t, "weight")
+	pods := rapid.IntRange(0, 12).Draw(t, "pods")
+	return rapid.SampledFrom([]subject.Step{
+		subject.SetWeight(weight),
+		subject.PauseFor(1e9 * 2),
+		{Pause: &subject.Pause{}},
+		{SetCanaryScale: &subject.CanaryScale{Replicas: &pods}},
+		{SetCanaryScale: &subject.CanaryScale{Weight: &weight}},
+		{SetCanaryScale: &subject.CanaryScale{MatchTrafficWeight: true}},
+	}).Draw(t, "step")
+}

@@ -40,7 +40,7 @@ func (r *reading) suits(itself bool) error {
 	const at = "spec.strategy.canary."
 	routing := canary.TrafficRouting
 	if canary.PingPong != nil && (!itself || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
-		return errors.New(at + "pingPong: only scenario rollout knows Services that take turns, of a manifest with one VirtualService and no other Services")
+		return errors.New(at + "pingPong: the model knows Services that take turns with Istio only, behind one VirtualService and without other Services, and only in scenario rollout")
 	}
 	if routing == nil {
 		return nil
