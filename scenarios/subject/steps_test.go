@@ -135,11 +135,11 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 		"more pods":                   {func(p *rollback.Params) { p.Replicas += 5 }, 5 * time.Second},
 		"a longer quiet period":       {func(p *rollback.Params) { p.Quiet *= 2 }, 10 * time.Second},
 		"pauses, where they are kept": {func(p *rollback.Params) { p.RollbackWindow = 0 }, time.Second},
-		"a longer delay":              {func(p *rollback.Params) { p.ScaleDownDelay = 30 }, 29 * time.Second},
+		"a longer delay, of both":     {func(p *rollback.Params) { p.ScaleDownDelay = 30 }, 58 * time.Second},
 	} {
 		p := base
 		c.change(&p)
-		if got := p.Expected() - base.Expected(); got != c.longer {
+		if got := (rollback.Base{}).Expected(&p) - (rollback.Base{}).Expected(&base); got != c.longer {
 			t.Errorf("%s: %s longer, want %s", name, got, c.longer)
 		}
 	}
