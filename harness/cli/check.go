@@ -68,7 +68,7 @@ Applications of Argo CD.
 	return cmd
 }
 
-// gcPercent lets the heap grow before it is collected: a check makes much and keeps little.
+// gcPercent lets the heap grow before it is collected: models make much and keep little.
 const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {

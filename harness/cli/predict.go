@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -29,6 +30,7 @@ func newPredict(a *app) *cobra.Command {
 		Args:              drillArg,
 		ValidArgsFunction: completeDrills,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 			name := args[0]
 			if slices.Contains(scenarios.Names(), name) { // also where a drill has the same name
 				name = drills.ScenarioPrefix + name
