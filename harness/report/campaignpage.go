@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/series"
 )
 
-var campaignPage = template.Must(template.New("campaign.html.tmpl").Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", "campaign.html.tmpl"))
+var campaignPage = parsed("campaign.html.tmpl")
 
 // Campaign is what the page of all runs of a command shows.
 type Campaign struct {
@@ -131,7 +131,7 @@ func (v campaignView) write(w io.Writer) error {
 	v.JS = template.JS(js)
 	// A template that fails half-way must not leave half a page behind.
 	var out bytes.Buffer
-	if err := campaignPage.Execute(&out, v); err != nil {
+	if err := campaignPage().Execute(&out, v); err != nil {
 		return fmt.Errorf("rendering the campaign: %w", err)
 	}
 	_, err = out.WriteTo(w)

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-var comparePage = template.Must(template.New("compare.html.tmpl").Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", "compare.html.tmpl"))
+var comparePage = parsed("compare.html.tmpl")
 
 // comparedView is what the page of a comparison reads.
 type comparedView struct {
@@ -68,7 +68,7 @@ func (v comparedView) write(w io.Writer) error {
 	}
 	// A template that fails half-way must not leave half a page behind.
 	var out bytes.Buffer
-	if err := comparePage.Execute(&out, v); err != nil {
+	if err := comparePage().Execute(&out, v); err != nil {
 		return fmt.Errorf("rendering the comparison: %w", err)
 	}
 	_, err := out.WriteTo(w)

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"reckon.dev/reckon/harness/judge"
 )
@@ -19,7 +20,14 @@ import (
 //go:embed report.html.tmpl report.css report.js compare.html.tmpl compare.css campaign.html.tmpl campaign.css campaign.js
 var assets embed.FS
 
-var page = template.Must(template.New("report.html.tmpl").Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl"))
+var page = parsed("report.html.tmpl")
+
+// parsed is a page's template, parsed when it is first used: most commands write no page.
+func parsed(name string) func() *template.Template {
+	return sync.OnceValue(func() *template.Template {
+		return template.Must(template.New(name).Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", name))
+	})
+}
 
 func pageFuncs() template.FuncMap {
 	return template.FuncMap{
@@ -41,7 +49,7 @@ func HTML(w io.Writer, r Run) error {
 	}
 	// A template that fails half-way must not leave half a page behind.
 	var b bytes.Buffer
-	if err := page.Execute(&b, v); err != nil {
+	if err := page().Execute(&b, v); err != nil {
 		return fmt.Errorf("rendering the report: %w", err)
 	}
 	_, err = b.WriteTo(w)
