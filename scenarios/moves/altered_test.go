@@ -151,6 +151,12 @@ var alterations = map[string]map[string][]alteration{
 	},
 	told + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {as("v1.8.4")}, "active": {as("v1.9.2")}},
 	told + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.from("3: promote", "ping", "status", "canary", "stablePingPong")}},
+	// An analysis fails and is tried again; after that of a preview the two releases differ.
+	moved + "analysed-argo-rollouts-v1.8.2-1":              nil,
+	moved + "analysed-argo-rollouts-v1.10.1-1":             nil,
+	moved + "blue-green-argo-rollouts-v1.8.2-1":            {"active": {as("v1.10.1")}},
+	moved + "blue-green-argo-rollouts-v1.10.1-1":           {"active": {as("v1.8.2")}},
+	moved + "restarted-and-edited-argo-rollouts-v1.10.1-1": {"restarted-1": {unsay("restarting Pod")}},
 	moved + "restarted-and-edited-argo-rollouts-v1.8.2-1": {
 		"restarted-1": {unsay("restarting Pod")},
 		"least-1":     {sets.from("1: restart pods", 7, "status", "availableReplicas")},
@@ -254,6 +260,26 @@ func TestAlteredOutcomes(t *testing.T) {
 		c.alter(tp)
 		if v := tp.Verdict(); v.Outcome == judge.Pass || !slices.ContainsFunc(v.Claims, func(r judge.ClaimResult) bool { return r.ID == c.claim && r.Status == c.want }) {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
+		}
+	}
+}
+
+func TestAControllerThatDoesNotStartFailsTheRun(t *testing.T) {
+	t.Parallel()
+	tp := doctored.Load(t, flight+"1.8-to-1.9-when-paused-1")
+	fails(start)(tp)
+	if v := tp.Verdict(); v.Outcome != judge.Fail || !strings.Contains(strings.Join(v.Reasons, "\n"), "claim starts") {
+		t.Errorf("%s: %q", v.Outcome, v.Reasons)
+	}
+}
+
+// What the model predicts of the canary pod that is adopted is unsafe, and a guard says so.
+func TestExcessBreaksAsPredicted(t *testing.T) {
+	t.Parallel()
+	for dir, want := range map[string]judge.Status{"at-a-pause-argo-rollouts-v1.9.2-1": judge.Held, "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1": judge.Broken} {
+		guards := doctored.Load(t, scaled+dir).Verdict().Guards
+		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == "excess" && g.Status == want }) {
+			t.Errorf("%s: excess is not %s", dir, want)
 		}
 	}
 }

@@ -202,3 +202,17 @@ func TestNotesSayWhatAScriptComesTo(t *testing.T) {
 		}
 	}
 }
+
+func TestAKubernetesThatNobodyReadIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("canary-autoscaled")
+	for version, unread := range map[string]bool{"v1.34.2": false, "v1.37.2": false, "v1.99.0": true} {
+		in := input(t, s, "v1.9.2")
+		in.Versions[scenario.Kubernetes] = version
+		key := predict(t, s, in)
+		if notes := strings.Join(key.Notes, "; "); !strings.Contains(notes, "stub") || strings.Contains(notes, "was used") != unread {
+			t.Errorf("%s: notes %q", version, notes)
+		}
+		keytest.HasBasis(t, version, key)
+	}
+}
