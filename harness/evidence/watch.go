@@ -27,7 +27,7 @@ import (
 // resources are those that tell of a Rollout, by kind.
 var resources = map[string]string{
 	"Rollout": moves.Rollouts, "ReplicaSet": moves.ReplicaSets, "Service": moves.Services, "VirtualService": moves.VirtualServices,
-	"DestinationRule": moves.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": "analysisruns.argoproj.io",
+	"DestinationRule": moves.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": moves.AnalysisRuns,
 }
 
 // readWatch tells what `reckon watch` would have.

@@ -76,7 +76,8 @@ func (p *Params) Planned(c *Course, own func(*moves.Plan, *judge.Prediction), re
 	plan := moves.NewPlan(c.Play(), p.Quiet, releases...)
 	plan.Ramp, plan.Guards, plan.Refused, plan.Rules = p.Ramp.Std(), guards, c.refused, c.Machine.Rules()
 	plan.Ask = func(out *judge.Prediction) {
-		if out.Claims, out.Definitions = claims(plan), append(out.Definitions, definitions(plan)...); own != nil {
+		out.Claims, out.Definitions = claims(plan), append(out.Definitions, definitions(plan)...)
+		if own != nil {
 			own(plan, out)
 		}
 	}

@@ -95,7 +95,8 @@ func (s *Script) command(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.
 	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
 		return fmt.Errorf("the Rollout is not there: %w", err)
 	}
-	if before := ro.DeepCopy(); mv.Act == rollouts.ActEdit {
+	if mv.Act == rollouts.ActEdit {
+		before := ro.DeepCopy()
 		specify(&ro.Spec, *mv.Spec)
 		return s.Stage.Client.Patch(ctx, ro, client.MergeFrom(before))
 	}

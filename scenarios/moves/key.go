@@ -20,7 +20,8 @@ func (p *Plan) Predict(limits map[string]float64) judge.Prediction {
 
 // answer adds claims and guards.
 func (p *Plan) answer(out judge.Prediction, limits map[string]float64) judge.Prediction {
-	if out.Guards = p.Guarded(limits); p.Ask != nil {
+	out.Guards = p.Guarded(limits)
+	if p.Ask != nil {
 		p.Ask(&out)
 	} else {
 		out.Claims = p.Traced()

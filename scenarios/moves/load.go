@@ -69,7 +69,8 @@ func (l *load) nobody() float64 {
 // route gives each version its share of the traffic. Versions are where they stand in the
 // load, -1 for none.
 func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
-	switch l.weight = float64(weight); {
+	l.weight = float64(weight)
+	switch {
 	case spec.BlueGreen != nil:
 		l.give(active, 100)
 	case spec.Routing == rollouts.RoutingNone:

@@ -129,7 +129,8 @@ func (p *Plan) istio(c *v1alpha1.CanaryStrategy) {
 	} else {
 		c.CanaryService, c.StableService = CanaryService, StableService
 	}
-	if c.TrafficRouting = (&v1alpha1.RolloutTrafficRouting{Istio: istio}); p.header() {
+	c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Istio: istio}
+	if p.header() {
 		c.TrafficRouting.ManagedRoutes = []v1alpha1.MangedRoutes{{Name: HeaderRoute}}
 	}
 }
@@ -142,7 +143,8 @@ func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	}
 	delay, abort := positive(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
 	if b := out.Strategy.BlueGreen; b != nil {
-		if b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort; spec.BlueGreen.Analysis {
+		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
+		if spec.BlueGreen.Analysis {
 			b.PrePromotionAnalysis = analysis()
 		}
 		return

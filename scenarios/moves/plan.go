@@ -130,7 +130,8 @@ func (p *Plan) Expected() time.Duration {
 	const beginAndEnd, pod, move = 6 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond
 	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 come together
 	for stop := range p.all {
-		if d += p.lasts(stop.Move); stop.Title != title {
+		d += p.lasts(stop.Move)
+		if stop.Title != title {
 			d, title = d+move, stop.Title
 		} else if p.Ramp == 0 {
 			d += pod

@@ -110,7 +110,8 @@ func (s *Script) Make(ctx context.Context, leg rollouts.Leg) (first error) {
 		if err != nil && !errors.Is(err, stage.ErrNotReached) {
 			return err
 		}
-		if first = cmp.Or(first, err); first != nil {
+		first = cmp.Or(first, err)
+		if first != nil {
 			limit = astray
 		}
 	}
@@ -126,7 +127,8 @@ func (s *Script) make(ctx context.Context, stop *rollouts.Stop, ahead []rollouts
 	if err := s.Act(ctx, *stop); err != nil {
 		return fmt.Errorf("%s: %w", mv, err)
 	}
-	if s.owed += s.lasts(mv); s.Stage.Readiness == nil {
+	s.owed += s.lasts(mv)
+	if s.Stage.Readiness == nil {
 		limit = s.Stage.Patience(limit) + time.Duration(s.Spec.Replicas)*s.Ramp
 	}
 	switch {
@@ -164,7 +166,8 @@ func (s *Script) reach(ctx context.Context, ahead []rollouts.Stop, limit time.Du
 	limit, s.owed = limit+s.owed, 0
 	return s.await(ctx, limit, func(now state) (differs differences) {
 		for i := n - 1; i >= 0; i-- {
-			if differs = now.differs(s.Plan, &ahead[i]); differs == nil {
+			differs = now.differs(s.Plan, &ahead[i])
+			if differs == nil {
 				break
 			}
 		}

@@ -116,7 +116,8 @@ func (d *differences) routed(got *rollouts.World, stop *rollouts.Stop) {
 	d.note("second weight", got.Second, want.Second)
 	d.note("header", got.Header, want.Header)
 	d.note("subsets", got.Subsets, want.Subsets)
-	if d.note("stable Service", got.StableService.Selector, want.StableService); !stop.Restless {
+	d.note("stable Service", got.StableService.Selector, want.StableService)
+	if !stop.Restless {
 		d.note("canary Service", got.CanaryService.Selector, want.CanaryService)
 	}
 }

@@ -100,7 +100,8 @@ func (p *Plan) routing() []judge.Claim {
 func (p *Plan) toNobody(rules ...rollouts.Rule) judge.Claim {
 	check := judge.Bound{Of: Nobody, Extreme: judge.Greatest, Unit: "%", Window: p.Drilled()}
 	p.states(func(l *load, sure bool) {
-		if check.High = max(check.High, l.nobody()); sure {
+		check.High = max(check.High, l.nobody())
+		if sure {
 			check.Low = max(check.Low, l.nobody())
 		}
 	})

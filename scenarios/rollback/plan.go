@@ -21,13 +21,15 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan { return p.With(on, rollouts
 func (p *Params) With(on moves.Setting, opts rollouts.RollbackOptions) *moves.Plan {
 	opts.OldStillUp, opts.PromotePauses = p.OldReplicaSet == OldRunning, true
 	plan := moves.NewPlan(rollouts.RollbackWindow(on.Rules, p.spec(), opts), p.Quiet, on.Version)
-	if plan.Ramp, plan.Guards = p.Ramp.Std(), guards; plan.Invalid != "" {
+	plan.Ramp, plan.Guards = p.Ramp.Std(), guards
+	if plan.Invalid != "" {
 		plan.Refused = scenario.Refuse("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.Invalid)
 	}
 	// Real pods that start together become ready one by one, as the script makes simulated ones.
 	plan.App = stage.App{ReadyEvery: plan.Ramp, ReadySlots: max(p.Replicas, 1), Concurrency: p.Concurrency, Work: p.Work.Std(), HashLabel: v1alpha1.DefaultRolloutUniqueLabelKey}
 	plan.Ask = func(out *judge.Prediction) {
-		if out.Claims = claims(plan, on.On); p.Sends(on.On) {
+		out.Claims = claims(plan, on.On)
+		if p.Sends(on.On) {
 			requests{plan, p.Requests}.ask(out, on.Guards)
 		}
 	}

@@ -36,10 +36,10 @@ type Course struct {
 	// at is the move under way, refused why the first one cannot be played, nil if all can.
 	at      Leg
 	refused error
-	// away: no controller runs. analysed: the script says how analyses end.
-	away, analysed bool
-	// looks are those of an autoscaler, by the title of their step.
-	looks map[string]look
+	// analysed: the script says how analyses end.
+	analysed bool
+	// look is that of an autoscaler, nil without a load.
+	look *look
 	// Restless: after a move the controller did not come to rest.
 	Restless bool
 }
@@ -78,7 +78,8 @@ func (p *Params) course(rules rollouts.Rules, pace pace) (c *Course) {
 	} else {
 		c = begin(rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), p.Found.World)), p.Found.versions()...)
 	}
-	if c.steps, c.first, c.pace = p.Steps, p.Steps, pace; pace.prompt {
+	c.steps, c.first, c.pace = p.Steps, p.Steps, pace
+	if pace.prompt {
 		c.Machine().Prompt()
 	}
 	c.play(p.Script)
@@ -99,11 +100,13 @@ func (c *Course) play(script Script) {
 		c.player.Title, c.at = l.Title, l
 		what, left := c.passing()
 		c.refuseIf(what != "" && l.last > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more", what, left, leastTime)
-		if c.Take(l.Move); !l.Hurried {
+		c.Take(l.Move)
+		if !l.Hurried {
 			c.Follow(l.Until)
 		}
 	}
-	if c.refuseIf(c.away, "no controller runs at the end, expected %s after it", Restart); c.stuck() {
+	c.refuseIf(c.Machine().Away(), "no controller runs at the end, expected %s after it", Restart)
+	if c.stuck() {
 		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().Current)
 	}
 }
@@ -330,7 +333,7 @@ func (c *Course) grow() bool {
 
 // elapse lets the next thing come that the controller has a timer for, within some seconds.
 func (c *Course) elapse(patience int) bool {
-	if c.away { // nobody has one
+	if c.Machine().Away() { // nobody has one
 		return false
 	}
 	m := c.Machine()

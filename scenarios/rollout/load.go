@@ -21,6 +21,8 @@ import (
 // A look is one of an autoscaler of the pods' mean usage, under a load that each pod has its
 // share of. Usages are in percent of the autoscaler's target.
 type look struct {
+	// title is that of its step.
+	title string
 	// usage is that of each ready pod, by version.
 	usage         map[string]int
 	mean, busiest int
@@ -46,14 +48,14 @@ func (s Scenario) Guards() map[string]string {
 // that it finds.
 func (c *Course) load(percent int) {
 	w, meter := c.Machine().World(), moves.Meter{Spec: c.Machine().Spec()}
-	l, total, pods := look{usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
+	l, total, pods := look{title: c.player.Title, usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
 	meter.Read(&w, l.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
 	for i, rs := range w.Sets {
 		each := int(meter.Shares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
 		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.Size
 	}
 	if c.refuseIf(meter.Spec.BlueGreen != nil, "expected of a canary: the autoscaler of a blue-green Rollout sees the active pods only") ||
-		c.refuseIf(c.looks != nil, "expected once in a script") || c.refuseIf(total == 0, "no ready pod has anything of it to carry") {
+		c.refuseIf(c.look != nil, "expected once in a script") || c.refuseIf(total == 0, "no ready pod has anything of it to carry") {
 		return
 	}
 	rules, _ := autoscaler.RulesFor("newest")
@@ -61,34 +63,34 @@ func (c *Course) load(percent int) {
 	l.mean, l.wants = total/pods, rules.New(autoscaler.Bounds{Min: 1, Max: mostReplicas}, usage, l.replicas).Sync(autoscaler.Pods{Measured: pods}).Current
 	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
 		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub", l.busiest, pods, l.mean, l.wants, mostReplicas)
-	c.looks = map[string]look{c.player.Title: l}
+	c.look = &l
 	c.do(rollouts.Scale(l.wants))
 }
 
 // ask adds what the autoscaler wants, and what the pods use all the same.
-func (l look) ask(p *moves.Plan, title string, limits map[string]float64, out *judge.Prediction) {
+func (l look) ask(p *moves.Plan, limits map[string]float64, out *judge.Prediction) {
 	rules, _ := autoscaler.RulesFor("newest")
 	basis := autoscaled.Key{Rules: rules}.Basis(autoscaler.RuleTolerance, autoscaler.RuleBounds)
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "desired", Sentence: "the replicas that the autoscaler wants by the mean of all pods", Basis: basis,
-		Check: judge.Final{Of: autoscaled.Desired, Want: series.Number(float64(l.wants)), Window: moves.During(title)},
+		Check: judge.Final{Of: autoscaled.Desired, Want: series.Number(float64(l.wants)), Window: moves.During(l.title)},
 	}, p.Takes("replicas", "spec.replicas takes exactly these values, in this order", moves.Wanted, rollouts.RuleScaleStatus))
 	out.Definitions = slices.Concat(out.Definitions, autoscaled.Definitions(autoscaled.Counted), []series.Definition{
 		moves.Derived(Usage, "%", usageSentence, func(in []float64) float64 { return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1))) }, moves.Overload, moves.Wanted),
 	})
 	out.Guards = append(out.Guards, judge.Guard{ID: Usage, Sentence: usageSentence, Basis: []string{"load x overload"}, Series: Usage,
-		Limit: judge.LimitOf(limits, Usage, usageLimit), Expected: new(float64(l.busiest)), Window: moves.During(title)})
+		Limit: judge.LimitOf(limits, Usage, usageLimit), Expected: new(float64(l.busiest)), Window: moves.During(l.title)})
 }
 
 // Script leaves it to a real autoscaler to scale under a load.
 func (Scenario) Script(ctx context.Context, params any, st *stage.Stage) error {
 	s := moves.NewScript(params, st)
-	looks := params.(*Params).course(s.Rules, pace{}).looks
-	if looks == nil {
+	l := params.(*Params).course(s.Rules, pace{}).look
+	if l == nil {
 		return s.Run(ctx)
 	}
 	s.Instead = func(ctx context.Context, stop rollouts.Stop) error {
-		if l, ok := looks[stop.Title]; ok && stop.Move.Act == rollouts.ActReplicas {
+		if stop.Title == l.title && stop.Move.Act == rollouts.ActReplicas {
 			return l.make(ctx, s)
 		}
 		return s.Send(ctx, stop.Move)

@@ -14,9 +14,6 @@ import (
 
 // make does what a move says.
 func (c *Course) make(move Move) {
-	if move.OfController() {
-		c.away = move.Word == Stop || move.Word == Kill
-	}
 	switch {
 	case move.Lose != nil:
 		c.lose(*move.Lose)
@@ -48,7 +45,8 @@ func (c *Course) make(move Move) {
 
 func (c *Course) edit(steps subject.Steps) {
 	mv := rollouts.Move{Act: rollouts.ActSteps, Steps: steps.Model()}
-	if c.steps = steps; c.analysed {
+	c.steps = steps
+	if c.analysed {
 		mv.Steps, _ = steps.Analysed()
 	}
 	c.do(mv)
@@ -59,7 +57,7 @@ func (c *Course) restart() {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.Template)
 	other := func(o rollouts.ReplicaSet) bool { return o.Size > 0 && o.Version != rs.Version }
-	if c.refuseIf(c.away, "no controller runs that would") || c.refuseIf(rs.Size == 0, "there are none") || c.refuseIf(c.at.Hurried, "no move can follow it at once") ||
+	if c.refuseIf(c.Machine().Away(), "no controller runs that would") || c.refuseIf(rs.Size == 0, "there are none") || c.refuseIf(c.at.Hurried, "no move can follow it at once") ||
 		c.refuseIf(!w.Status.FullyPromoted() || rs.Available < rs.Size || slices.ContainsFunc(w.Sets, other),
 			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
 		return
@@ -156,7 +154,8 @@ func (c *Course) apply() {
 		c.steps = c.first
 		c.do(rollouts.Move{Act: rollouts.ActSteps, Steps: c.given.Steps})
 	}
-	if spec.Replicas, spec.Steps = c.given.Replicas, c.given.Steps; !reflect.DeepEqual(spec, *c.given) {
+	spec.Replicas, spec.Steps = c.given.Replicas, c.given.Steps
+	if !reflect.DeepEqual(spec, *c.given) {
 		c.do(rollouts.Move{Act: rollouts.ActEdit, Spec: c.given})
 	}
 	if c.Machine().World().Template != c.updated {

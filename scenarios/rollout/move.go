@@ -235,7 +235,14 @@ func (m *Move) phrase(verb string, args []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %q is no number", verb, args[0])
 		}
-		*map[string]**int{"scale": &m.Scale, "load": &m.Load, "until": &m.Until}[verb] = &n
+		switch verb {
+		case "scale":
+			m.Scale = &n
+		case "load":
+			m.Load = &n
+		default:
+			m.Until = &n
+		}
 		return nil
 	case "wait":
 		m.Wait = new(scenario.Duration)

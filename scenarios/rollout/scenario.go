@@ -127,13 +127,13 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	if p.Found == nil { // what was done to it is no plan
 		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
 	}
-	if _, asked := on.Guards[Usage]; asked && c.looks == nil {
+	if _, asked := on.Guards[Usage]; asked && c.look == nil {
 		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
 	}
-	for title, l := range c.looks {
+	if c.look != nil {
 		plan.Ask = func(out *judge.Prediction) {
 			out.Claims = plan.Traced()
-			l.ask(plan, title, on.Guards, out)
+			c.look.ask(plan, on.Guards, out)
 		}
 	}
 	return plan
@@ -142,7 +142,8 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 func (p *Params) planOf(c *Course, releases ...string) *moves.Plan {
 	plan := moves.NewPlan(c.player.Play(), p.Quiet, releases...)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	if plan.Own = p.Subject; p.Found != nil {
+	plan.Own = p.Subject
+	if p.Found != nil {
 		plan.Hashes, plan.OnlyRoute = p.Found.Hashes, p.Found.Route
 	}
 	return plan
@@ -150,11 +151,14 @@ func (p *Params) planOf(c *Course, releases ...string) *moves.Plan {
 
 // Answer is Check, and claims and guards of the same play.
 func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
-	out, err := s.Base.Answer(in)
-	if p := in.Params.(*Params); err == nil && p.Found != nil {
-		return p.predictFound(in.Versions[scenario.ArgoRollouts], in.Guards), nil
+	p, on := in.Params.(*Params), moves.SettingOf(in)
+	if p.Found == nil {
+		return s.Base.Answer(in)
 	}
-	return out, err
+	if err := p.Check(on); err != nil {
+		return judge.Prediction{}, err
+	}
+	return p.predictFound(on.Version, in.Guards), nil
 }
 
 // Predict plays the script on the model of the version.

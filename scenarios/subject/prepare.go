@@ -158,7 +158,8 @@ func (r *reading) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.Istio
 
 func (r *reading) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
-	if r.Analysed = b.PrePromotionAnalysis != nil; r.Analysed {
+	r.Analysed = b.PrePromotionAnalysis != nil
+	if r.Analysed {
 		r.replace(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
 	}
 	r.drop(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")

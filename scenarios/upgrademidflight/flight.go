@@ -25,14 +25,17 @@ func (p *Params) Plan(moves.Setting) *moves.Plan {
 		c.Turn(p.stepStart())
 	}
 	p.end(c, last)
-	if c.Leg(stepAway); p.Meanwhile {
+	c.Leg(stepAway)
+	if p.Meanwhile {
 		c.Make(next)
 	}
 	c.Look()
-	if c.Machine.Replace(to); cause.Effect == rollouts.Restarted {
+	c.Machine.Replace(to)
+	if cause.Effect == rollouts.Restarted {
 		c.Machine.ForgetSteps()
 	}
-	if c.Turn(p.stepTakes()); !p.Meanwhile {
+	c.Turn(p.stepTakes())
+	if !p.Meanwhile {
 		watched(c, next)
 	}
 	finish(c)
@@ -64,26 +67,31 @@ func (p *Params) setUp(from rollouts.Rules) *canary.Course {
 func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
 	switch writes := p.At == AtWrite; p.When {
 	case Scaling:
-		if c.Turn(canary.LegUpdate, rollouts.Deploy(moves.V2)); writes { // a promotion would skip a step that is done, and not yet known to be
+		c.Turn(canary.LegUpdate, rollouts.Deploy(moves.V2))
+		if writes { // a promotion would skip a step that is done, and not yet known to be
 			return half(c, moves.V2), next
 		}
 		return last, half(c, moves.V2)
 	case RollingBack:
-		if c.Turn(rollouts.LegRollback, rollouts.Deploy(moves.V1)); writes {
+		c.Turn(rollouts.LegRollback, rollouts.Deploy(moves.V1))
+		if writes {
 			return rollouts.Ready(moves.V1, 1), rollouts.Ready(moves.V1, p.Replicas)
 		}
 		return last, half(c, moves.V1)
 	case Aborting:
-		if c.Update(); writes {
+		c.Update()
+		if writes {
 			return rollouts.Do(rollouts.ActAbort), rollouts.Elapse(p.AbortDelay)
 		}
-		if c.Turn("abort", rollouts.Do(rollouts.ActAbort)); c.Machine.Missing(moves.V1) {
+		c.Turn("abort", rollouts.Do(rollouts.ActAbort))
+		if c.Machine.Missing(moves.V1) {
 			return last, half(c, moves.V1)
 		}
 		seconds, _ := c.Machine.NextDeadline()
 		return last, rollouts.Elapse(seconds)
 	}
-	if c.Update(); p.When == Analysing {
+	c.Update()
+	if p.When == Analysing {
 		return last, rollouts.Do(rollouts.ActPass)
 	}
 	return last, rollouts.Do(rollouts.ActPromote)

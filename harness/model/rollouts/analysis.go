@@ -59,7 +59,8 @@ func (p *pass) analysePreview() {
 	}
 	switch s := v.Status; {
 	case s.Stable == v.New.Version, s.Active == "", s.Active == v.New.Version, !whole && (w.Run == "" || !p.rules.AnalysisOutlivesPods):
-		if p.m.end(Passed); p.start.Run == Running {
+		p.m.end(Passed)
+		if p.start.Run == Running {
 			p.rule = RulePreAnalysis
 		}
 	case w.Run == "" || p.retried:

@@ -24,7 +24,8 @@ func (p *pass) blueGreen() {
 		p.restart()
 		p.scaleBlueGreen()
 		p.pauseBlueGreen()
-		if p.switchActive(); p.m.spec.BlueGreen.Analysis {
+		p.switchActive()
+		if p.m.spec.BlueGreen.Analysis {
 			p.analysePreview()
 		}
 	}

@@ -276,7 +276,8 @@ func (m *Machine) Pass() bool {
 	}
 	if m.spec.PingPong && before.Status.Stable != m.world.Status.Stable {
 		m.world.ChangeRoles()
-		if m.written("roles change"); m.look == nil {
+		m.written("roles change")
+		if m.look == nil {
 			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // all of it is one write
 		}
 	}

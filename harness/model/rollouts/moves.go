@@ -82,7 +82,8 @@ func Do(act Act) Move { return Move{Act: act} }
 
 // Make makes a move, which the controller has yet to answer.
 func (m *Machine) Make(mv Move) {
-	switch m.woken = cmp.Or(string(mv.Act), m.woken); mv.Act {
+	m.woken = cmp.Or(string(mv.Act), m.woken)
+	switch mv.Act {
 	case ActNone:
 	case ActDeploy:
 		m.Deploy(mv.Version)

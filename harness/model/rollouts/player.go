@@ -99,7 +99,8 @@ func (p *Player) Make(mv Move) bool {
 		had, last = last, r.Available
 	}
 	out := Stop{Flips: flips, Away: p.Machine.away, Move: mv, Title: p.Title, Row: p.Machine.row(), Rows: len(trace.Rows), Restless: trace.Restless()}
-	if out.Row.Err = trace.Final().Err; !rest {
+	out.Row.Err = trace.Final().Err
+	if !rest {
 		out.Row.Pass = -1
 	}
 	p.stops = append(p.stops, out)
@@ -111,11 +112,13 @@ func (p *Player) Make(mv Move) bool {
 func (p *Player) Do(mv Move) bool {
 	m := p.Machine
 	if mv.Act == ActReady && p.Held != nil {
-		if p.Held[mv.Version] = mv.Count; mv.Count == 0 {
+		p.Held[mv.Version] = mv.Count
+		if mv.Count == 0 {
 			delete(p.Held, mv.Version)
 		}
 	}
-	if m.Make(mv); mv.Act == ActRestart {
+	m.Make(mv)
+	if mv.Act == ActRestart {
 		clear(p.Held)
 	}
 	for rounds, passes := 0, 0; rounds < movesMax && passes < settleMax; passes++ {

@@ -102,7 +102,8 @@ func RulesFor(version string) (rules Rules, known bool) {
 	for release != "" && semver.Compare(release, lines[i].first) < 0 {
 		i--
 	}
-	if rules = RulesForGroup(lines[i].group); lines[i].patches != nil && release != "" {
+	rules = RulesForGroup(lines[i].group)
+	if lines[i].patches != nil && release != "" {
 		lines[i].patches(&rules, release)
 	}
 	return rules, slices.Contains(lines[i].read, v)

@@ -11,3 +11,6 @@ func (m *Machine) Replace(rules Rules) {
 // ForgetSteps makes the hash of the steps in the status one that the controller does not
 // compute, as another release may have written the steps otherwise: see Life.Change.
 func (m *Machine) ForgetSteps() { m.world.Status.StepsHash = "" }
+
+// Away says that no controller runs.
+func (m *Machine) Away() bool { return m.away }

@@ -6,7 +6,7 @@ import "fmt"
 type RollbackOptions struct {
 	// OldStillUp re-applies v1 within its scale-down delay, with all its pods up.
 	OldStillUp bool
-	// AbortAtWeight aborts once, when the weight of v1 first reaches it before promotion.
+	// AbortAtWeight aborts once, when the weight of v1 first reaches it.
 	AbortAtWeight *int
 	// PromoteFullBeforeFirst is promote --full before the first pod of v1 is available.
 	PromoteFullBeforeFirst bool
@@ -54,7 +54,8 @@ func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Play {
 	}
 	p.Leg(LegRamp)
 	p.Walk(V1, opts.PromotePauses, opts.AbortAtWeight)
-	if p.Look(); opts.AbortAtWeight != nil {
+	p.Look()
+	if opts.AbortAtWeight != nil {
 		p.Leg(fmt.Sprintf("abort at weight %d", *opts.AbortAtWeight), Do(ActAbort))
 		p.Walk(V1, opts.PromotePauses, nil)
 	}

@@ -90,19 +90,6 @@ func (t Trace) SizeSequence(version string) []int {
 	return t.Sequence(func(r Row) int { return r.Size[version] })
 }
 
-// WeightChanges are the rows that changed the weight, each with its Branch and Basis. A
-// reading of WeightSequence is explained by them.
-func (t Trace) WeightChanges() []Row {
-	var out []Row
-	last := t.Start.Weight
-	for _, r := range t.Rows {
-		if r.Weight != last {
-			out, last = append(out, r), r.Weight
-		}
-	}
-	return out
-}
-
 // MaxWeightWhile is the largest weight on a version's canary while fewer than
 // availableBelow of its pods were available, with its available pods and its size at the
 // moment that weight was first written. All are 0 when there was no such moment.
@@ -133,16 +120,6 @@ func (t Trace) Completed() (reason string, ok bool) {
 		}
 	}
 	return reason, ok
-}
-
-// CompletedAt is the first row with the event RolloutCompleted.
-func (t Trace) CompletedAt() (Row, bool) {
-	for _, r := range t.Rows {
-		if r.HasEvent(EventCompleted) {
-			return r, true
-		}
-	}
-	return Row{}, false
 }
 
 // Final is the last row, or the start when no pass was made.

@@ -63,7 +63,8 @@ var commands = map[string]rollouts.Act{
 func bringUp(m *rollouts.Machine, version string) error {
 	p := rollouts.Player{Machine: m}
 	p.Make(rollouts.Deploy(version))
-	if p.Walk(version, true, nil); m.Status().Stable != version {
+	p.Walk(version, true, nil)
+	if m.Status().Stable != version {
 		return fmt.Errorf("%s was never promoted", version)
 	}
 	m.Elapse(rollouts.Apart)
