@@ -114,6 +114,9 @@ func (s *status) Update(e toolchain.Event) {
 	name := e.Component + " " + e.Version
 	mark, known := s.last[name]
 	switch {
+	case e.Phase == toolchain.PhaseTrusted:
+		s.print("build %s: trusted at first use: %s", name, e.Item)
+		return
 	case e.Phase == toolchain.PhasePassed:
 		s.print("build %s: %s; trying the next source", name, e.Item)
 		return

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path"
@@ -28,17 +27,11 @@ type fetcher struct {
 	mirrors []Mirror
 	client  *http.Client
 	meter   *meter
-	// patience is how long a host may say nothing. A slow one that goes on sending is
-	// waited for.
-	patience time.Duration
 }
 
 func (s *workshop) fetcher(m *meter) *fetcher {
-	patience := cmp.Or(s.builder.Patience, 20*time.Second)
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DialContext = (&net.Dialer{Timeout: patience}).DialContext
-	t.ResponseHeaderTimeout = patience
-	return &fetcher{cache: s.cache, mirrors: s.mirrors, client: &http.Client{Transport: t}, meter: m, patience: patience}
+	client := &http.Client{Transport: wary{cmp.Or(s.builder.Patience, 20*time.Second)}}
+	return &fetcher{cache: s.cache, mirrors: s.mirrors, client: client, meter: m}
 }
 
 // Mirror is a place that serves what another host has, in the same layout.
@@ -110,11 +103,8 @@ func (f *fetcher) file(ctx context.Context, url, sums, to string) (digest string
 	return digest, f.remember(url, digest)
 }
 
-// get writes what an address serves. A host that goes quiet, an answer that is cut
-// and a web page (a proxy that wants a login) are errors.
+// get writes what an address serves.
 func (f *fetcher) get(ctx context.Context, url string, to io.Writer) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	at := f.mirrored(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
@@ -123,39 +113,16 @@ func (f *fetcher) get(ctx context.Context, url string, to io.Writer) error {
 	}
 	resp, err := f.client.Do(req)
 	if err != nil {
-		return fmt.Errorf("%s cannot be reached: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer one repeats the address
+		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer one repeats the address
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s answers %s", at, resp.Status)
 	}
-	if kind := resp.Header.Get("Content-Type"); strings.HasPrefix(kind, "text/html") {
-		return fmt.Errorf("%s answers with a web page, as a proxy does that wants a login", at)
-	}
-	quiet := time.AfterFunc(f.patience, func() { cancel(fmt.Errorf("%s sent nothing for %s", at, f.patience)) })
-	defer quiet.Stop()
-	got, err := io.Copy(to, &heard{resp.Body, func() { quiet.Reset(f.patience) }})
-	if err != nil {
-		if cause := context.Cause(ctx); cause != nil {
-			err = cause
-		}
-		return fmt.Errorf("%s: cut after %d bytes: %w", at, got, err)
+	if _, err := io.Copy(to, resp.Body); err != nil {
+		return fmt.Errorf("%s: %w", at, err)
 	}
 	return nil
-}
-
-// heard tells of each read that got something.
-type heard struct {
-	io.Reader
-	tell func()
-}
-
-func (h *heard) Read(p []byte) (int, error) {
-	n, err := h.Reader.Read(p)
-	if n > 0 {
-		h.tell()
-	}
-	return n, err
 }
 
 var sha256sum = regexp.MustCompile(`^[0-9a-f]{64}$`)
@@ -209,6 +176,7 @@ func (f *fetcher) known(url string) (string, error) {
 // remember keeps the digest of the first time, which later ones must have. A line is
 // one write, so builders side by side do not mix theirs; the first of an address counts.
 func (f *fetcher) remember(url, digest string) error {
+	f.meter.say(PhaseTrusted, url+"@sha256:"+digest)
 	kept, err := os.OpenFile(f.cache.digests(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err

@@ -75,7 +75,7 @@ func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
 			t.Fatal(err)
 		}
 		sameAsInTheRepository(t, c)
-		cmd := exec.CommandContext(t.Context(), "go", append([]string{"vet", "-mod=readonly"}, c.packages()...)...)
+		cmd := exec.CommandContext(t.Context(), "go", append([]string{"build", "-mod=readonly", "-o", os.DevNull}, c.packages()...)...)
 		// As components are built: so the compile cache has what they import.
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {

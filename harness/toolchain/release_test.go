@@ -32,6 +32,7 @@ const program = "#!/bin/sh\necho official 0.0.0.0:%d\n"
 // publisher serves releases as their hosts do.
 type publisher struct {
 	files map[string]http.HandlerFunc
+	blobs http.HandlerFunc // in the registry's place, if set
 	url   string
 }
 
@@ -42,6 +43,10 @@ func newPublisher(t *testing.T) *publisher {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if serve := p.files[r.URL.Path]; serve != nil {
 			serve(w, r)
+			return
+		}
+		if p.blobs != nil && strings.Contains(r.URL.Path, "/blobs/") {
+			p.blobs(w, r)
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/v2/") {
@@ -159,6 +164,9 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") || !strings.Contains(a.Origin.Files[0], "@sha256:") {
 				t.Errorf("origin %+v", a.Origin)
 			}
+			if !slices.ContainsFunc(b.events.events, func(e Event) bool { return e.Phase == PhaseTrusted && e.Item == a.Origin.Files[0] }) {
+				t.Errorf("nobody said that %s is trusted", a.Origin.Files[0])
+			}
 			if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
 				t.Error(err)
 			}
@@ -167,58 +175,71 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 	}
 }
 
+// begun sends the first bytes of an answer of unknown length.
+func begun(w http.ResponseWriter) {
+	fmt.Fprint(w, "begun")
+	w.(http.Flusher).Flush()
+}
+
 func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 	t.Parallel()
-	hang := make(chan struct{})
-	t.Cleanup(func() { close(hang) })
+	const silence = "sent nothing for"
 	for name, c := range map[string]struct {
-		serve http.HandlerFunc
-		sum   string
-		says  string
+		serve       http.HandlerFunc
+		file, image string // what is said of each
 	}{
-		"a wrong checksum": {text(program), sha("another"), "expected " + sha("another")},
-		"no checksum":      {text(program), "none", "has no SHA-256 of widgetd"},
-		"a cut download": {func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Length", "1000")
-			fmt.Fprint(w, "begun")
-		}, sha(program), "cut after 5 bytes"},
-		"a host that hangs": {func(w http.ResponseWriter, r *http.Request) {
-			fmt.Fprint(w, "begun")
-			w.(http.Flusher).Flush()
-			select {
-			case <-hang:
-			case <-r.Context().Done():
-			}
-		}, sha(program), "sent nothing for"},
-		"a proxy's login page": {func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Type", "text/html; charset=utf-8")
-			fmt.Fprint(w, "<html>Sign in</html>")
-		}, sha(program), "a web page"},
-		"no such release": {http.NotFound, sha(program), "404"},
+		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { begun(w) }, "expected " + sha(program), "error verifying"},
+		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { begun(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
+		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { begun(w); <-r.Context().Done() }, silence, silence},
+		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
+		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
+		"no such release":          {http.NotFound, "404", "404"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		try := func(t *testing.T, r Release, says string) {
 			t.Parallel()
 			b, p := newBench(t), newPublisher(t)
-			p.files[binaryAt], p.files[binaryAt+".sha256"] = c.serve, text(c.sum)
-			b.released(p, Release{File: binary, Sums: "{file}.sha256"})
-			b.builder.Patience = 2 * time.Second
-			a := b.build(Request{Component: "widget"})
-			if a.Origin.Kind != FromModule {
-				t.Errorf("origin %+v", a.Origin)
+			p.push(t, "org/widget:v1.0.0")
+			p.files[binaryAt], p.files[binaryAt+".sha256"], p.blobs = c.serve, text(sha(program)), c.serve
+			b.released(p, r)
+			b.builder.Mirrors[1].At = p.url // with its scheme, as people write it too
+			if says == silence {
+				b.builder.Patience = time.Second
 			}
-			i := slices.IndexFunc(b.events.events, func(e Event) bool { return e.Phase == PhasePassed })
-			if i < 0 {
-				t.Fatal("nobody said that the next source is tried")
-			}
-			if said := b.events.events[i].Item; !strings.Contains(said, c.says) || strings.Contains(said, "\n") {
-				t.Errorf("said %q, want one line with %q", said, c.says)
-			}
-			if kept, err := os.ReadFile(cache{b.builder.Cache}.digests()); err == nil {
-				t.Errorf("kept %s", kept)
-			}
-			b.noLeftovers()
+			b.wantNextSource(t, says)
+		}
+		t.Run(name+" for a file", func(t *testing.T) { try(t, Release{File: binary, Sums: "{file}.sha256"}, c.file) })
+		t.Run(name+" for an image", func(t *testing.T) {
+			try(t, Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}, c.image)
 		})
 	}
+}
+
+func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), newPublisher(t)
+	p.files[binaryAt], p.files[binaryAt+".sha256"] = text(program), text("none")
+	b.released(p, Release{File: binary, Sums: "{file}.sha256"})
+	b.wantNextSource(t, "has no SHA-256 of widgetd")
+}
+
+// wantNextSource: one line says why the release did not serve, and nothing of it is kept.
+func (b *bench) wantNextSource(t *testing.T, says string) {
+	t.Helper()
+	a := b.build(Request{Component: "widget"})
+	if a.Origin.Kind != FromModule {
+		t.Errorf("origin %+v", a.Origin)
+	}
+	i := slices.IndexFunc(b.events.events, func(e Event) bool { return e.Phase == PhasePassed })
+	if i < 0 {
+		t.Fatal("nobody said that the next source is tried")
+	}
+	if said := b.events.events[i].Item; !strings.Contains(said, says) || strings.Contains(said, "\n") {
+		t.Errorf("said %q, want one line with %q", said, says)
+	}
+	if kept, err := os.ReadFile(cache{b.builder.Cache}.digests()); err == nil {
+		t.Errorf("kept %s", kept)
+	}
+	b.noLeftovers()
 }
 
 // Files of a release were changed after their publication before (etcd 3.4.15).

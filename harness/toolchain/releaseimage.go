@@ -1,8 +1,8 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -21,7 +21,7 @@ import (
 func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (digest string, err error) {
 	at := f.mirrored(ref)
 	f.meter.send(PhaseDownload, 0, 0, at)
-	parsed, err := name.ParseReference(at)
+	parsed, err := reference(at)
 	if err != nil {
 		return "", err
 	}
@@ -50,6 +50,14 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	return id.Hex, f.remember(ref, id.Hex)
 }
 
+// reference reads an image's name, before which a mirror's address may have left a scheme.
+func reference(at string) (name.Reference, error) {
+	if plain, ok := strings.CutPrefix(at, "http://"); ok {
+		return name.ParseReference(plain, name.Insecure)
+	}
+	return name.ParseReference(strings.TrimPrefix(at, "https://"))
+}
+
 // fromLayers takes a file as a container would see it: of the topmost layer that
 // has it.
 func fromLayers(img v1.Image, program, to string) error {
@@ -76,5 +84,5 @@ func fromLayer(layer v1.Layer, program, to string) (found bool, err error) {
 	if err == nil {
 		_, err = io.Copy(io.Discard, r)
 	}
-	return found, errors.Join(err, r.Close())
+	return found, cmp.Or(err, r.Close())
 }
