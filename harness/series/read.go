@@ -68,6 +68,8 @@ type SumOfObjects struct {
 	Resource  string
 	Namespace string
 	Value     func(*View) (float64, bool)
+	// Unseen, if set, is the sum where the recording has no object of the resource.
+	Unseen *float64
 }
 
 // FromLog reads an event series off a component's log: each line that the

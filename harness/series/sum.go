@@ -49,6 +49,9 @@ func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
 
 // points are the totals, in store order, after the 0 of the beginning.
 func (s *sum) points() []Point {
+	if !s.seen && s.from.Unseen != nil {
+		return []Point{{Value: Number(*s.from.Unseen), Ref: "no " + s.from.Resource}}
+	}
 	if !s.seen {
 		return nil
 	}

@@ -23,6 +23,8 @@ const (
 	atOnce   = "testdata/replaced-at-once"
 	scaleOut = "testdata/scale-out"
 	restart  = "testdata/restart"
+	// Of the 18 connections that begin in the first second, five follow an end before it.
+	between = "testdata/five-between-connections"
 )
 
 // And on real pods, behind kube-proxy.
@@ -33,7 +35,7 @@ const (
 
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
-	doctored.Pass(t, eviction, atOnce, scaleOut, restart)
+	doctored.Pass(t, eviction, atOnce, scaleOut, restart, between)
 }
 
 // without leaves a proxy's events out from the first that is chosen on, up to its end.

@@ -68,6 +68,10 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (mesh.Plan, err
 			out.Events = append(out.Events, mesh.Arrive(1, t-window.From, t-window.From)...)
 		}
 	}
+	// In equilibrium too some are between two connections, and theirs begin in the first second.
+	between := absentAt(fleet, window.From)
+	out.Connections -= between
+	out.Events = append(out.Events, mesh.Arrive(between, time.Millisecond, out.Gap)...)
 	if out.Replicas == 0 {
 		return out, fmt.Errorf("no replica of istiod was Ready at %s", window.From)
 	}
@@ -135,4 +139,14 @@ func arrivals(fleet *series.Fleet) []time.Duration {
 	}
 	slices.Sort(out)
 	return out
+}
+
+// absentAt counts the proxies that are without a connection at a time.
+func absentAt(fleet *series.Fleet, t time.Duration) (proxies int) {
+	for _, a := range fleet.Absences {
+		if a.From <= t && t < a.To {
+			proxies++
+		}
+	}
+	return proxies
 }

@@ -273,13 +273,20 @@ func TestAControllerThatDoesNotStartFailsTheRun(t *testing.T) {
 	}
 }
 
-// What the model predicts of the canary pod that is adopted is unsafe, and a guard says so.
-func TestExcessBreaksAsPredicted(t *testing.T) {
+func TestGuardsOfRealRecordings(t *testing.T) {
 	t.Parallel()
-	for dir, want := range map[string]judge.Status{"at-a-pause-argo-rollouts-v1.9.2-1": judge.Held, "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1": judge.Broken} {
-		guards := doctored.Load(t, scaled+dir).Verdict().Guards
-		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == "excess" && g.Status == want }) {
-			t.Errorf("%s: excess is not %s", dir, want)
+	for name, c := range map[string]struct {
+		dir, guard string
+		want       judge.Status
+	}{
+		"an autoscaler at a pause":                   {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", "excess", judge.Held},
+		"a canary pod that is adopted":               {scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1", "excess", judge.Broken},
+		"pods that end before their status says so":  {real + "v1.9.2-routed-before-the-status", moves.Nobody, judge.Broken},
+		"which only the order of the store can tell": {real + "v1.8.3-routed-before-the-status", moves.Nobody, judge.Broken},
+	} {
+		guards := doctored.Load(t, c.dir).Verdict().Guards
+		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == c.guard && g.Status == c.want }) {
+			t.Errorf("%s: %s is not %s", name, c.guard, c.want)
 		}
 	}
 }

@@ -125,7 +125,13 @@ func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
 			l.route(&p.Spec, int(to[0])-1, int(to[1])-1, int(to[0])-1, int(to[2]))
 			return of.value(&l)
 		}, inputs
-		if g.Is == CanaryOverload {
+		switch g.Is {
+		case Nobody:
+			from = slices.Clone(inputs)
+			for i, v := range p.Versions {
+				from[1+i] = serving(v)
+			}
+		case CanaryOverload:
 			value, from = func(in []float64) float64 {
 				return of.value(&load{replicas: float64(p.Spec.Replicas), weight: in[0], available: in[1:]})
 			}, []string{Weight, Available(V1)}
@@ -137,8 +143,8 @@ func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
 
 // states are what the rows pass through: pods change, and then in a pass services are moved
 // first, then the subsets, then the weight, unless the weight is first; then ReplicaSets are
-// sized. It is not sure that the status shows the end of pods which a pass takes before the
-// next one has routed, if that follows at once.
+// sized. It is not sure that pods which a pass takes end before the next one has routed,
+// if that follows at once.
 func (p *Plan) states(yield func(l *load, sure bool)) {
 	l, sure := &load{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	show := func(r *rollouts.Row) {

@@ -3,6 +3,7 @@ package moves
 import (
 	"encoding/json"
 	"hash/fnv"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 const (
 	Rollouts         = "rollouts.argoproj.io"
 	ReplicaSets      = "replicasets.apps"
+	Pods             = "pods"
 	AnalysisRuns     = "analysisruns.argoproj.io"
 	Services         = "services"
 	VirtualServices  = "virtualservices.networking.istio.io"
@@ -59,6 +61,10 @@ const (
 // Size and Available name the series of one version's ReplicaSet.
 func Size(version string) string      { return "size." + version }
 func Available(version string) string { return "available." + version }
+
+// serving names the available pods of a version as long as they last: the status of a
+// ReplicaSet tells of their end a pass later.
+func serving(version string) string { return "serving." + version }
 
 // modelled is what a row of the model says of a series.
 func (p *Plan) modelled(of string) func(rollouts.Row) int {
@@ -117,6 +123,8 @@ func (p *Plan) definitions() []series.Definition {
 	for _, v := range p.Versions {
 		defs = append(defs, p.ofSets(Size(v), "spec.replicas of "+v, v, size),
 			p.ofSets(Available(v), "status.availableReplicas of "+v, v, func(v *series.View) series.Value { return count(&v.Status.AvailableReplicas) }),
+			p.podsOf("pods."+v, v),
+			Derived(serving(v), "pods", "available pods of "+v+" that have not ended", slices.Min, Available(v), "pods."+v),
 			p.ofSets("hash."+v, "hash, as a number, of "+v, v, func(v *series.View) series.Value { return digest(v.Metadata.Labels[hashLabel]) }))
 	}
 	return slices.Concat(append(defs, p.ofSets(Total, "wanted pods of all versions", "", size)),
@@ -216,6 +224,19 @@ func (p *Plan) ofSets(name, doc, version string, value func(*series.View) series
 		}
 		return value(v).Num, v.Spec.Replicas != nil && (is || version == "")
 	}}}
+}
+
+// podsOf counts the pods of a version that are not being deleted. Where none was recorded, as in
+// an import of ReplicaSets alone, they are more than any status says.
+func (p *Plan) podsOf(name, version string) series.Definition {
+	label, is := stage.VersionLabel, version
+	if p.Hashes != nil {
+		label, is = hashLabel, p.Hashes[version]
+	}
+	lasts := func(v *series.View) (float64, bool) {
+		return 1, v.Metadata.Labels[label] == is && v.Metadata.DeletionTimestamp == ""
+	}
+	return series.Definition{Name: name, Unit: "pods", Doc: "pods of " + version, Sum: &series.SumOfObjects{Resource: Pods, Value: lasts, Unseen: new(float64(math.MaxInt32))}}
 }
 
 // OfRollout is a series of the Rollout.

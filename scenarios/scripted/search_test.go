@@ -54,7 +54,7 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 func TestLeavingScriptsOutLosesNothing(t *testing.T) {
 	t.Parallel()
 	moves := 3
-	if tier.Wide() {
+	if tier.Wide.Wanted() {
 		moves++
 	}
 	for _, params := range []any{
