@@ -11,11 +11,11 @@ COMPONENTS := $(CURDIR)/bin/components
 
 # As components are built: so all of it shares what the compiler has cached.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/toolchain/gcflags)
-SHARED := CGO_ENABLED=0 GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
+SHARED := CGO_ENABLED=0 GOGC=$${GOGC:-400} GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
 
 build:
 	@echo "compiling $(RECKON)"
-	@$(SHARED) GOGC=$${GOGC:-400} $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
+	@$(SHARED) $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
 
 drill: build
 	$(RECKON) run default
@@ -25,9 +25,14 @@ drill: build
 drill-kind: build
 	$(RECKON) run kind
 
+# How much of the tests: quick, long or wide (docs/contributing.md).
+TIER = quick
+$(if $(filter quick long wide,$(TIER)),,$(error TIER=$(TIER): expected quick, long or wide))
+export RECKON_TEST_TIER = $(TIER)
+
 # Programs of the integration tests, built or taken from the cache.
 components: build
-	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts istiod traffic
+	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod traffic)
 
 # What real clusters need beside them.
 kind-components: build
@@ -41,16 +46,16 @@ kind-node: build
 # Not vetted here: that is lint's, and would look through every dependency anew.
 # Property tests draw the same cases everywhere; RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
-TEST := $(GO) test -vet off -timeout 40m
+TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
+# Those with clusters first, and two packages more than there are cores: while they wait,
+# the others compute.
 test: components
-	$(SHARED) $(WITH_COMPONENTS) $(TEST) ./...
+	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/cli ./harness/engine ./...
 
-# The same, and what takes long: every recording, every shipped drill, an interrupt at
-# every step, controllers that are patched and compiled.
-test-wide: components
-	$(SHARED) $(WITH_COMPONENTS) RECKON_TEST_WIDE=1 $(TEST) ./...
+test-wide: TIER = wide
+test-wide: test
 
 # 200 random scripts on a real controller, which takes 45 minutes on two cores.
 RANDOM_ON ?= v1.10.1
@@ -60,6 +65,7 @@ test-random: build
 	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON) --parallel 5
 
 # Packages whose goroutines share memory. Programs that they start have no race detector.
+test-race: TIER = long
 test-race: components
 	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/cluster/... ./harness/component/... \
 	  ./harness/engine ./harness/process ./harness/record ./harness/recording ./harness/stage ./harness/suite ./harness/toolchain ./harness/traffic/...
@@ -68,9 +74,10 @@ test-race: components
 # cores are few.
 WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
-	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/cluster/kind ./harness/component/...
+	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/cluster/kind ./harness/component/componenttest
 
 # The same, drills on real pods, and a campaign as a Job.
+test-kind: TIER = wide
 test-kind: test-nodes
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/engine .
 	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run AsAJob ./harness/cli
@@ -92,6 +99,7 @@ lint:
 	$(SHARED) $(GO) vet ./...
 	$(SHARED) $(GO) tool staticcheck ./...
 
+bench: TIER = long
 bench: components
 	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p 1 -run '^$$' -bench . -benchtime 1x ./...
 

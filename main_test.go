@@ -24,16 +24,18 @@ func TestMain(m *testing.M) {
 }
 
 // TestPromisedCommands runs, with clusters, what people type since the first release:
-// one command after the other in one directory, and `make drill`.
+// one command after the other in one directory.
 func TestPromisedCommands(t *testing.T) {
-	reckon := os.Getenv("RECKON")
-	if reckon == "" || testing.Short() {
-		t.Skip("RECKON names no built binary, or -short: these commands bring clusters up")
-	}
+	t.Parallel()
+	reckon := tier.Reckon(t)
 	dir := t.TempDir()
 	for _, c := range transcripts(t, "harness/cli/testdata/promised.md", 8) {
 		run(t, dir, c.command, "PATH="+filepath.Dir(reckon)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	}
+}
+
+func TestMakeDrill(t *testing.T) {
+	tier.Wide.Need(t) // .ci/run begins with it
 	out := run(t, ".", "make drill")
 	for _, want := range []string{"AS PREDICTED, UNSAFE", "BROKEN (as predicted)", "overload  1.5    20               20"} {
 		if !strings.Contains(out, want) {
@@ -177,11 +179,8 @@ func headings(page string) []string {
 // TestShippedDrills runs the drills of Kubernetes' own controllers: every claim
 // of every cell must hold on the real ones.
 func TestShippedDrills(t *testing.T) {
-	tier.NeedWide(t)
-	reckon := os.Getenv("RECKON")
-	if reckon == "" {
-		t.Skip("RECKON is not set: `make test-wide` sets it")
-	}
+	tier.Wide.Need(t)
+	reckon := tier.Reckon(t)
 	for _, name := range []string{"single-replica-restart", "deployments", "revisions", "statefulsets", "evictions"} {
 		t.Run(name, func(t *testing.T) {
 			run(t, t.TempDir(), reckon+" run "+name+" --quiet")
@@ -192,10 +191,7 @@ func TestShippedDrills(t *testing.T) {
 // TestTheDrillOfRealPods runs what `make drill-kind` runs: every claim must hold
 // on real pods under real requests, and nothing may be left of them.
 func TestTheDrillOfRealPods(t *testing.T) {
-	reckon := os.Getenv("RECKON_TEST_KIND")
-	if reckon == "" {
-		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
-	}
+	reckon := tier.Kind(t)
 	before := run(t, ".", reckon+" cluster list")
 	out := run(t, t.TempDir(), reckon+" run kind --quiet")
 	for _, want := range []string{"3 runs as predicted, ", "Three-way check", "busiest pods (client grpc)"} {

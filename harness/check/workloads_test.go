@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/check"
 	"reckon.dev/reckon/harness/findings"
 	"reckon.dev/reckon/harness/render"
+	"reckon.dev/reckon/harness/tier"
 )
 
 // own is a workload of eleven lines: replicas on the fifth, strategy on the sixth, the pod's fields on the tenth.
@@ -108,6 +109,7 @@ func TestEnvironmentsKeepTheirBudgetsAndAutoscalers(t *testing.T) {
 }
 
 func TestADeepCheck(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "web.yaml")
 	text := manifest("web", 2, window, "steps: [{setWeight: 50}, {pause: {}}, {setWeight: 100}]")

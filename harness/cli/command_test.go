@@ -20,6 +20,7 @@ import (
 
 	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/process"
+	"reckon.dev/reckon/harness/tier"
 )
 
 // slots bounds how many commands with clusters run at a time.
@@ -38,13 +39,7 @@ type place struct {
 // newPlace skips without the program.
 func newPlace(t *testing.T) *place {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("brings clusters up; not with -short")
-	}
-	reckon := os.Getenv("RECKON")
-	if reckon == "" {
-		t.Skip("RECKON is not set: it names the program; `make test` builds it and sets it")
-	}
+	reckon := tier.Reckon(t)
 	slots <- struct{}{}
 	t.Cleanup(func() { <-slots })
 	p := &place{t: t, reckon: reckon, clusters: filepath.Join(t.TempDir(), "clusters"), results: t.TempDir(), temps: t.TempDir()}

@@ -32,7 +32,7 @@ var fairWeight = patch{
 // out. The slow one: it compiles a controller unless the cache has it.
 func TestPatchedControllerBreaksClaims(t *testing.T) {
 	t.Parallel()
-	tier.NeedWide(t)
+	tier.Wide.Need(t)
 	p := newPlace(t)
 	dir := patched(t, fairWeight)
 	// Slow enough for a pass of the controller between the two pods.
@@ -64,7 +64,7 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 // its release, as something that no model predicts, and no other.
 func TestGateFindsPatchedControllers(t *testing.T) {
 	t.Parallel()
-	tier.NeedWide(t)
+	tier.Wide.Need(t)
 	p := newPlace(t)
 	const drill = "testdata/forks.yaml"
 	p.run(drill, "--version", "argo-rollouts="+patchedVersion).exits(0)
@@ -119,7 +119,7 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 // and the run counts.
 func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 	t.Parallel()
-	tier.NeedWide(t)
+	tier.Wide.Need(t)
 	p := newPlace(t)
 	dir := patched(t, patch{
 		file: "cmd/rollouts-controller/main.go",

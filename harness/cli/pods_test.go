@@ -5,7 +5,6 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"reckon.dev/reckon/harness/component/componenttest"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/tier"
 )
 
 // A yard is a restricted namespace on real nodes, and an account with the printed Role.
@@ -34,7 +34,7 @@ type yard struct {
 
 func newYard(t *testing.T) *yard {
 	nodes := componenttest.Cluster(t, 2)
-	t.Setenv("RECKON", os.Getenv("RECKON_TEST_KIND"))
+	t.Setenv("RECKON", tier.Kind(t))
 	th, dir := &theirs{place: newPlace(t), admin: nodes.RESTConfig()}, t.TempDir()
 	th.client = th.as("kubectl")
 	y := &yard{shop: &shop{theirs: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"), trust: filepath.Join(dir, "trust.yaml"), cache: dir}}

@@ -28,25 +28,23 @@ func TestInterruptLeavesNothing(t *testing.T) {
 		name, at string
 		signals  []syscall.Signal
 		args     []string
-		wide     bool
+		tier     tier.Tier
 	}{
 		{name: "while it builds", at: "build etcd", args: []string{"--cache", "EMPTY"}},
 		{name: "while the cluster starts", at: ": starting a cluster"},
-		{name: "while CRDs are installed", at: ": installing the CRDs", wide: true},
-		{name: "while the controller starts", at: ": starting Argo Rollouts", wide: true},
-		{name: "during the set-up", at: ": deploy v1", wide: true},
-		{name: "by SIGTERM during the upgrade", at: ": upgrade to v2", signals: []syscall.Signal{syscall.SIGTERM}, wide: true},
-		{name: "by a hang-up while v1 goes", at: ": wait for v1 to be gone", signals: []syscall.Signal{syscall.SIGHUP}, wide: true},
+		{name: "while CRDs are installed", at: ": installing the CRDs", tier: tier.Wide},
+		{name: "while the controller starts", at: ": starting Argo Rollouts", tier: tier.Wide},
+		{name: "during the set-up", at: ": deploy v1", tier: tier.Wide},
+		{name: "by SIGTERM during the upgrade", at: ": upgrade to v2", signals: []syscall.Signal{syscall.SIGTERM}, tier: tier.Wide},
+		{name: "by a hang-up while v1 goes", at: ": wait for v1 to be gone", signals: []syscall.Signal{syscall.SIGHUP}, tier: tier.Wide},
 		{name: "thrice during the ramp", at: ": pods become ready", signals: []syscall.Signal{syscall.SIGINT, syscall.SIGINT, syscall.SIGINT}},
-		{name: "while nothing may happen", at: ": quiet", wide: true},
-		{name: "during the tear-down", at: ": removing the cluster", wide: true},
-		{name: "with two runs under way", at: ": deploy v1", args: []string{"--repeat", "3", "--parallel", "2"}},
+		{name: "while nothing may happen", at: ": quiet", tier: tier.Wide},
+		{name: "during the tear-down", at: ": removing the cluster", tier: tier.Wide},
+		{name: "with two runs under way", at: ": deploy v1", args: []string{"--repeat", "3", "--parallel", "2"}, tier: tier.Long},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if c.wide {
-				tier.NeedWide(t)
-			}
+			c.tier.Need(t)
 			p := newPlace(t)
 			args := slices.Clone(c.args)
 			for i := range args {
@@ -74,6 +72,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 
 // Whoever reads the progress may go away: the run goes on to its end.
 func TestProgressThatNobodyReads(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	cmd := p.run(small("--set", "replicas=0", "--set", "minPodsPerReplicaSet=0")...)
@@ -88,6 +87,7 @@ func TestProgressThatNobodyReads(t *testing.T) {
 
 // A killed reckon takes its processes along; the directory is for clean.
 func TestKillIsCleanedUp(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -163,6 +163,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 
 // A full disk makes the run invalid and says so.
 func TestFullDiskIsInvalid(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	if err := syscall.Mount("tmpfs", p.results, "tmpfs", 0, "size=24k"); err != nil {
@@ -186,6 +187,7 @@ func TestFullDiskIsInvalid(t *testing.T) {
 
 // Two commands at the same instant share results and nothing else.
 func TestTwoCommandsSideBySide(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	a, b := p.run(small()...), p.run(small()...)
@@ -316,6 +318,7 @@ spec:
 }
 
 func TestFilterOfVersions(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	cmd := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--parallel", "2", "-o", "json")
@@ -359,6 +362,7 @@ func TestFilterThatLeavesNothing(t *testing.T) {
 }
 
 func TestRepetitions(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	junit := filepath.Join(t.TempDir(), "junit.xml")
@@ -391,12 +395,14 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 	for name, c := range map[string]struct {
 		signal syscall.Signal
 		code   int
+		tier   tier.Tier
 	}{
-		"after Ctrl-C":  {syscall.SIGINT, 5},
-		"after kill -9": {syscall.SIGKILL, -1},
+		"after Ctrl-C":  {syscall.SIGINT, 5, tier.Wide},
+		"after kill -9": {syscall.SIGKILL, -1, tier.Long},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			c.tier.Need(t)
 			p := newPlace(t)
 			first := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2") // no other release is built by then
 			first.await("2 of 4  AS PREDICTED")
@@ -427,6 +433,7 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 
 // Of two commands that resume a campaign at the same time the second is refused.
 func TestACampaignIsResumedByOne(t *testing.T) {
+	tier.Wide.Need(t)
 	t.Parallel()
 	p := newPlace(t)
 	cmd := p.run(small()...)

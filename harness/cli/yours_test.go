@@ -34,6 +34,7 @@ const waiting = "[{setWeight: 5}, {pause: {}}, {setWeight: 100}]"
 const runs = "argo-rollouts=v1.8.2"
 
 func TestAClusterOfSomebodys(t *testing.T) {
+	tier.Long.Need(t)
 	th := newTheirs(t, "v1.8.2")
 	t.Run("shops", func(t *testing.T) {
 		t.Run("a drill from start to end", func(t *testing.T) { t.Parallel(); staysInItsPlan(t, th) })
@@ -42,7 +43,7 @@ func TestAClusterOfSomebodys(t *testing.T) {
 		t.Run("the lever", func(t *testing.T) { t.Parallel(); lever(t, th) })
 		t.Run("steps of others", func(t *testing.T) { t.Parallel(); others(t, th) })
 		steps, cuts := []int{3, 4}, []int{3}
-		if tier.Wide() {
+		if tier.Wide.Wanted() {
 			steps = []int{1, 2, 3, 4, 5, 6, 7, 8}
 			cuts = steps[:7] // the last write puts back what is left
 		}
@@ -380,7 +381,7 @@ spec:
 // TestAnUpgradeOfTheController: of five Rollouts the one with a preferred anti-affinity is
 // deployed anew by it.
 func TestAnUpgradeOfTheController(t *testing.T) {
-	tier.NeedWide(t) // two more releases are compiled
+	tier.Wide.Need(t) // two more releases are compiled
 	th := newTheirs(t, "v1.8.3")
 	next := t.TempDir()
 	th.start("build", "argo-rollouts@v1.9.2", "--into", next).exits(0)

@@ -70,7 +70,7 @@ func AlterBreaks(t *testing.T, name, dir string, alter func(*Tape), claim string
 // Sample is a fourth of the recordings, and all of them in the wide tier.
 // Neighbours are one cell on five releases, so that each release has its turn.
 func Sample(recordings []string) []string {
-	if tier.Wide() {
+	if tier.Wide.Wanted() {
 		return recordings
 	}
 	var out []string

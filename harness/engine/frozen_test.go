@@ -81,8 +81,11 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 	} {
 		for _, quiet := range []time.Duration{2 * time.Second, 10 * time.Second} {
 			t.Run(fmt.Sprintf("%s for %s", part, quiet), func(t *testing.T) {
+				if part != argorollouts.Name {
+					tier.Long.Need(t)
+				}
 				if quiet > 2*time.Second {
-					tier.NeedWide(t)
+					tier.Wide.Need(t)
 				}
 				t.Parallel()
 				r := newRig(t, "quiet="+quiet.String())
@@ -97,6 +100,7 @@ func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 }
 
 func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRig(t)
 	r.Disturb = []engine.Disturbance{{Name: "freeze", Step: moves.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
@@ -110,6 +114,7 @@ func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
 
 // A controller that takes longer for a pass than the ramp for a pod goes as predicted.
 func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
 	r.Disturb = []engine.Disturbance{{Name: "hesitate", Step: rollouts.LegRollback, Do: func(ctx context.Context, c cluster.Cluster) error {

@@ -5,7 +5,6 @@ package engine_test
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,6 +26,7 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -45,9 +45,7 @@ var small = []string{"replicas=3", "minPodsPerReplicaSet=1", "ramp=2s", "quiet=2
 
 func newKindRig(t *testing.T) *kindRig {
 	t.Helper()
-	if os.Getenv("RECKON_TEST_KIND") == "" {
-		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
-	}
+	tier.Kind(t)
 	b := &toolchain.Builder{}
 	r := &kindRig{t: t, said: &progress{}, provider: providers.Kind(providers.Means{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b, NodeImage: "build", Progress: func(string) {}})}
 	r.Engine = &engine.Engine{

@@ -150,14 +150,10 @@ func (m *meshRun) peak(series string) (peak float64, replicas int) {
 	return peak, len(names)
 }
 
-func needsBinaries(t *testing.T) {
+func needsIstiod(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("brings clusters up; not with -short")
-	}
-	if os.Getenv("RECKON_TEST_BINARIES") == "" {
-		t.Skip("RECKON_TEST_BINARIES is not set: `make components` builds what this runs, `make test` sets it")
-	}
+	tier.Long.Need(t)
+	tier.Binaries(t)
 }
 
 const (
@@ -247,14 +243,14 @@ func (m *meshRun) wantSamples() {
 }
 
 func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
-	needsBinaries(t)
+	needsIstiod(t)
 	for by, events := range map[string][]string{
 		"SIGKILL": {"started", "ready", "unready SIGKILL", "gone SIGKILL"},
 		"SIGSTOP": {"started", "ready", "unready SIGSTOP", "gone SIGSTOP"},
 	} {
 		t.Run(by, func(t *testing.T) {
 			if by == "SIGSTOP" {
-				tier.NeedWide(t) // the same but for how connections end
+				tier.Wide.Need(t) // the same but for how connections end
 			}
 			m := newMeshRun(t, cluster.Embedded, loseOne(stage.Eviction{By: by, ReplacedAfter: time.Second}))
 			if err := m.record(t.Context()); err != nil {
@@ -302,8 +298,8 @@ func measureTwo(ctx context.Context, st *stage.Stage) error {
 }
 
 func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
-	tier.NeedWide(t)
-	needsBinaries(t)
+	tier.Wide.Need(t)
+	needsIstiod(t)
 	m := newMeshRun(t, cluster.Embedded, measureTwo)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)
@@ -343,7 +339,7 @@ func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
 
 // What a script leaves when it is interrupted must not be left.
 func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
-	needsBinaries(t)
+	needsIstiod(t)
 	why := errors.New("ctrl-c")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	m := newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *stage.Stage) error {
@@ -363,7 +359,7 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 }
 
 func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
-	needsBinaries(t)
+	needsIstiod(t)
 	var m *meshRun
 	m = newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *stage.Stage) error {
 		if err := st.ControlPlane.Deploy(ctx, stage.Istiod{Replicas: 1}); err != nil {
@@ -433,9 +429,7 @@ func losePods(ctx context.Context, st *stage.Stage) error {
 }
 
 func TestIstiodAsPodsIsEvictedAndRolled(t *testing.T) {
-	if os.Getenv("RECKON_TEST_KIND") == "" {
-		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
-	}
+	tier.Kind(t)
 	m := newMeshRun(t, cluster.Kind, losePods)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)

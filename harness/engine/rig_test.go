@@ -23,6 +23,7 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/process"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -49,12 +50,7 @@ func newRig(t *testing.T, set ...string) *rig {
 
 func newRigOf(t *testing.T, drill string, set ...string) *rig {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("brings clusters up; not with -short")
-	}
-	if os.Getenv("RECKON_TEST_BINARIES") == "" {
-		t.Skip("RECKON_TEST_BINARIES is not set: `make components` builds what this runs, `make test` sets it")
-	}
+	tier.Binaries(t)
 	r := &rig{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
 	r.Engine = &engine.Engine{
 		Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, Reckon: "test", Progress: r.said.add,

@@ -22,6 +22,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/scenarios/moves"
 )
 
@@ -281,6 +282,7 @@ func replaced(t *testing.T, compressed []byte, from, to string) []byte {
 
 // The ends of the range of replicas.
 func TestRunsOfFewReplicas(t *testing.T) {
+	tier.Wide.Need(t) // the commands' tests run with none and with one too
 	t.Parallel()
 	for name, set := range map[string][]string{
 		"no replica at all":                 {"replicas=0", "minPodsPerReplicaSet=0"},
@@ -303,13 +305,15 @@ func TestRunWhosePartDies(t *testing.T) {
 	for _, c := range []struct {
 		name, process, step string
 		reasons             []string
+		tier                tier.Tier
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollouts.LegRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}},
-		{"etcd during the first deployment", "etcd", rollouts.LegDeploy, []string{"cluster", "etcd", "signal: killed"}},
-		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.LegUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}},
+		{"the controller during the ramp", "argo-rollouts", rollouts.LegRamp, []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
+		{"etcd during the first deployment", "etcd", rollouts.LegDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
+		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.LegUpgrade, []string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+			c.tier.Need(t)
 			r := newRig(t, "quiet=10m")
 			r.Disturb = []engine.Disturbance{{Name: "kill " + c.process, Step: c.step, Do: kill(c.process)}}
 			out := r.judged()
@@ -332,6 +336,7 @@ func TestRunWhosePartDies(t *testing.T) {
 // While the API server is away nobody can see what happens: the run goes on,
 // and what it cannot tell it does not claim.
 func TestRunWithAPIServerRestart(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
 	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.LegRamp, Do: func(ctx context.Context, c cluster.Cluster) error {
@@ -363,8 +368,9 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 
 // A disturbance that never happened is not a run with it.
 func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
-	r := newRig(t, "replicas=0", "minPodsPerReplicaSet=0")
+	r := newRigOf(t, "rolling-update", "replicas=1", "startup=0s", "quiet=1s")
 	r.Disturb = []engine.Disturbance{{Name: "restart", Step: "no such step", Do: func(context.Context, cluster.Cluster) error { return nil }}}
 	v := r.judged().Run.Verdict
 	if v.Outcome != judge.Invalid || !strings.Contains(strings.Join(v.Reasons, "\n"), "no such step") {
@@ -374,6 +380,7 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 
 // An abort leaves a recording that says so, and no verdict.
 func TestRunThatIsAborted(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	stopped := errors.New("stopped by a test")
 	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.LegDeploy} {

@@ -13,12 +13,14 @@ import (
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/scenarios/workload"
 )
 
 // The controller manager is killed while pods change places one by one, and
 // started again: the update goes on, and nothing that was predicted is lost.
 func TestRunWithControllerManagerRestart(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=10", "readiness=one-by-one", "startup=300ms", "quiet=1s")
 	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle, Do: func(ctx context.Context, c cluster.Cluster) error {
@@ -40,6 +42,7 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 // pods are there, updated and available; nobody may take that for the end
 // (Shopify/krane#325, argo-rollouts#1526).
 func TestRunWhoseControllerManagerIsAway(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=1s")
 	away := engine.Disturbance{Name: "no controller manager", Step: workload.StepUpdate, Do: func(ctx context.Context, c cluster.Cluster) error {
@@ -64,6 +67,7 @@ func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 // Runs on one cluster do not see each other. When a part of the cluster dies,
 // the runs that are on it are invalid, and the next one gets a new cluster.
 func TestRunsShareACluster(t *testing.T) {
+	tier.Long.Need(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=2s")
 	var last cluster.Cluster // one comes up at a time

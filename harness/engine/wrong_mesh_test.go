@@ -98,7 +98,7 @@ func pinned(t *testing.T, parts engine.Parts) {
 // thing is really wrong. What is said of the rest must hold all the same. One cluster
 // at a time: proxies that are starved show nothing.
 func TestAWrongMeshBreaksTheClaimsAboutIt(t *testing.T) {
-	tier.NeedWide(t)
+	tier.Wide.Need(t)
 	// Some runs of the model are not even again by so early an end, and the last of so
 	// few orphans is one proxy. Outages are a few tenths of a second: other work shows in them.
 	either := []string{"even-again", "outage", "last-outage"}

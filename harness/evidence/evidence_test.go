@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/scenarios/controlplane"
 	"reckon.dev/reckon/scenarios/rollout"
 )
@@ -121,11 +122,15 @@ func exported(r report.Run, phase time.Duration) (csv, matrix string) {
 
 func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
 	t.Parallel()
+	step := 9 * time.Second // each phase plays the model 2,000 times
+	if tier.Wide.Wanted() {
+		step = 3 * time.Second
+	}
 	eachRun(t, func(t *testing.T, _ string, own report.Run) {
 		var f controlplane.Fleet
 		must(0, json.Unmarshal(own.Header.Params, &f))
 		known := evidence.Known{ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit}
-		for phase := time.Duration(0); phase < 15*time.Second; phase += 3 * time.Second {
+		for phase := time.Duration(0); phase < 15*time.Second; phase += step {
 			csv, matrix := exported(own, phase)
 			v := imported(t, known, csv)
 			got, want := answers(v), answers(own.Verdict)

@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/cluster/embedded"
 	"reckon.dev/reckon/harness/measure"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/tier"
 )
 
 const writers = 16
@@ -31,13 +32,7 @@ const writers = 16
 // realServer is the API server of a cluster of its own.
 func realServer(tb testing.TB) *rest.Config {
 	tb.Helper()
-	if testing.Short() {
-		tb.Skip("starts real processes; not with -short")
-	}
-	dir := os.Getenv("RECKON_TEST_BINARIES")
-	if dir == "" {
-		tb.Skip("RECKON_TEST_BINARIES is not set: it names a directory that holds etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kwok")
-	}
+	dir := tier.Binaries(tb)
 	c, err := embedded.Up(tb.Context(), embedded.Config{Root: tb.TempDir(), Binaries: embedded.BinariesIn(dir)})
 	if err != nil {
 		tb.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/process"
 	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -51,12 +52,8 @@ type cell struct {
 // A cell that takes longer than its limit ends with its tear-down, and takes no
 // other cell along.
 func TestLimitEndsACell(t *testing.T) {
-	if testing.Short() {
-		t.Skip("brings clusters up; not with -short")
-	}
-	if os.Getenv("RECKON_TEST_BINARIES") == "" {
-		t.Skip("RECKON_TEST_BINARIES is not set: `make components` builds what this runs, `make test` sets it")
-	}
+	tier.Long.Need(t)
+	tier.Binaries(t)
 	root := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), envRoot+"="+root)

@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/cluster/embedded"
 	"reckon.dev/reckon/harness/measure"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -22,10 +23,7 @@ const pairs = 5
 // same binaries. Ours has TLS in front of etcd too, and is up when its nodes are
 // ready; kwokctl's has no nodes.
 func BenchmarkClusterUp(b *testing.B) {
-	dir := os.Getenv("RECKON_TEST_BINARIES")
-	if dir == "" {
-		b.Skip("RECKON_TEST_BINARIES is not set: it names a directory that holds etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kwok")
-	}
+	dir := tier.Binaries(b)
 	cfg := embedded.Config{Root: b.TempDir(), Binaries: embedded.BinariesIn(dir)}
 	other := newKwokctl(b, cfg.Binaries)
 	// Not measured: the digests that a caller with a cache of builds has, and

@@ -24,6 +24,7 @@ import (
 
 	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/tier"
 )
 
 const envBinaries = "RECKON_TEST_BINARIES"
@@ -31,14 +32,7 @@ const envBinaries = "RECKON_TEST_BINARIES"
 // testConfig skips without binaries: building them takes minutes.
 func testConfig(t *testing.T) Config {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real processes; not with -short")
-	}
-	dir := os.Getenv(envBinaries)
-	if dir == "" {
-		t.Skipf("%s is not set: it names a directory that holds etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kwok", envBinaries)
-	}
-	return Config{Root: t.TempDir(), Binaries: BinariesIn(dir)}
+	return Config{Root: t.TempDir(), Binaries: BinariesIn(tier.Binaries(t))}
 }
 
 // mustUp makes a cluster, shows how long that took, and removes it in the end.
@@ -356,6 +350,7 @@ func checkUngated(t *testing.T, c *Cluster) {
 }
 
 func checkRestart(t *testing.T, c *Cluster) {
+	tier.Long.Need(t)
 	client := clientOf(t, c)
 	before := c.Processes()[apiServerName].PID()
 	lap := stopwatch(t)
@@ -390,6 +385,7 @@ func checkRestart(t *testing.T, c *Cluster) {
 }
 
 func checkManagerRestart(t *testing.T, c *Cluster) {
+	tier.Long.Need(t)
 	client := clientOf(t, c)
 	before, server := c.Processes()[controllerManagerName].PID(), c.plan.url(portControllerManager)
 	lap := stopwatch(t)
@@ -456,6 +452,7 @@ func stopwatch(t *testing.T) func(what string) {
 }
 
 func TestEndOfAComponentIsNoticed(t *testing.T) {
+	tier.Long.Need(t)
 	for _, c := range []struct {
 		name, component string
 		before          func(*Cluster) error
@@ -486,6 +483,7 @@ func TestEndOfAComponentIsNoticed(t *testing.T) {
 }
 
 func TestTwoAtOnce(t *testing.T) {
+	tier.Wide.Need(t)
 	configs := []Config{testConfig(t), testConfig(t)}
 	var wg sync.WaitGroup
 	for _, cfg := range configs {
@@ -504,6 +502,7 @@ func TestTwoAtOnce(t *testing.T) {
 }
 
 func TestKilledOwnerLeavesNoProcess(t *testing.T) {
+	tier.Long.Need(t)
 	cfg := testConfig(t)
 	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root)
 	o.line(t) // begin
@@ -526,6 +525,7 @@ func TestKilledOwnerLeavesNoProcess(t *testing.T) {
 }
 
 func TestDetached(t *testing.T) {
+	tier.Long.Need(t)
 	cfg := testConfig(t)
 	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
 	t.Cleanup(func() { _ = Down(context.Background(), cfg.Root, "stays") })

@@ -23,6 +23,7 @@ import (
 	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/clientset"
 	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/harness/toolchain/image"
 )
@@ -32,9 +33,7 @@ const helloRef = "localhost/reckon/hello:v1"
 // realConfig skips where real clusters are not wanted: they take half a minute each.
 func realConfig(t *testing.T) (Config, engine) {
 	t.Helper()
-	if os.Getenv("RECKON_TEST_KIND") == "" {
-		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
-	}
+	tier.Kind(t)
 	e, err := findEngine(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -226,8 +225,12 @@ func podStates(t *testing.T, client clientset.Interface) string {
 // Each heading of kind's, and of ours after it, is a phase; the fixture's clean-up
 // looks for what is left.
 func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
-	for _, phase := range []string{"Preparing nodes", "Writing configuration", "Starting control-plane", "Connecting nodes", "Waiting for nodes"} {
+	for phase, in := range map[string]tier.Tier{
+		"Preparing nodes": tier.Quick, "Writing configuration": tier.Wide, "Starting control-plane": tier.Quick,
+		"Connecting nodes": tier.Wide, "Waiting for nodes": tier.Wide,
+	} {
 		t.Run(phase, func(t *testing.T) {
+			in.Need(t)
 			cfg, e := realConfig(t)
 			before := volumes(t, e)
 			why := errors.New("the user pressed ctrl-c")
@@ -256,6 +259,7 @@ func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 }
 
 func TestClustersSideBySide(t *testing.T) {
+	tier.Wide.Need(t)
 	cfg, e := realConfig(t)
 	clusters := make([]*Cluster, 2)
 	var wg sync.WaitGroup
@@ -288,6 +292,7 @@ func TestClustersSideBySide(t *testing.T) {
 }
 
 func TestAClusterThatDoesNotComeUpLeavesItsLogsOnly(t *testing.T) {
+	tier.Wide.Need(t)
 	cfg, e := realConfig(t)
 	cfg.Name = randomName()
 	progress := cfg.Progress

@@ -4,13 +4,13 @@ package componenttest
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"reckon.dev/reckon/harness/cluster/kind"
 	"reckon.dev/reckon/harness/cluster/providers"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -18,9 +18,7 @@ import (
 // real clusters are not wanted: they take half a minute each.
 func Cluster(t *testing.T, workers int) *kind.Cluster {
 	t.Helper()
-	if os.Getenv("RECKON_TEST_KIND") == "" {
-		t.Skip("RECKON_TEST_KIND is not set: `make test-kind` sets it")
-	}
+	tier.Kind(t)
 	provider := providers.Kind(providers.Means{Root: filepath.Join(t.TempDir(), "clusters"), Builder: &toolchain.Builder{}, NodeImage: "build", Progress: progress(t)})
 	provider.Config.Nodes = 1 + workers
 	c, err := kind.Up(t.Context(), provider.Config)
@@ -39,28 +37,17 @@ func progress(t *testing.T) func(string) {
 	return func(step string) { t.Log(time.Now().Format("05.0"), step) }
 }
 
-// needs skips where a component would have to be compiled from nothing: a version
-// that no drill of the tests runs.
-func needs(t *testing.T, b *toolchain.Builder, req toolchain.Request) {
-	t.Helper()
-	if req.Version != "" && !b.Cached(req) {
-		t.Skipf("no %s %s: reckon build makes it", req.Component, req.Version)
-	}
-}
-
 // Image is a component that the nodes of a cluster have an image of.
 type Image struct {
 	Ref      string
 	Artifact toolchain.Artifact
 }
 
-// Load puts an image of a component into the nodes. It skips the test where the
-// component would have to be compiled from nothing.
+// Load puts an image of a component into the nodes.
 func Load(t *testing.T, c *kind.Cluster, req toolchain.Request, user string) Image {
 	t.Helper()
 	b := &toolchain.Builder{}
 	req.Unedited = true
-	needs(t, b, req)
 	a, err := b.Build(t.Context(), req)
 	if err != nil {
 		t.Fatal(err)

@@ -30,6 +30,7 @@ import (
 	"reckon.dev/reckon/harness/component/argorollouts"
 	"reckon.dev/reckon/harness/component/incluster"
 	"reckon.dev/reckon/harness/component/istio"
+	"reckon.dev/reckon/harness/tier"
 	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/harness/toolchain/image"
 )
@@ -440,6 +441,7 @@ func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
 }
 
 func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
+	tier.Wide.Need(t) // another release is compiled
 	after := Load(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
 	began := time.Now()
 	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer}, argorollouts.WithoutIstio())

@@ -23,18 +23,10 @@ const oracleViews = 20_000
 // same annotations. The controller is built from the module that drills use; its pass is
 // not exported, so the oracle links to it by name.
 func TestReconcileIsThatOfTheRealController(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles the Deployment controller; not with -short")
-	}
-	if os.Getenv("RECKON_TEST_BINARIES") == "" {
-		t.Skip("RECKON_TEST_BINARIES is not set: `make components` fills the compile cache, `make test` sets it")
-	}
-	// One of each minor version; all but the pinned one are compiled from nothing.
+	tier.Wide.Need(t)
+	// One of each minor version.
 	for _, release := range []string{"v1.31.4", "v1.32.3", "v1.33.4", pinned, "v1.35.4", "v1.36.3", "v1.37.2"} {
 		t.Run(release, func(t *testing.T) {
-			if release != pinned {
-				tier.NeedWide(t)
-			}
 			agreesWith(t, buildOracle(t, release))
 		})
 	}

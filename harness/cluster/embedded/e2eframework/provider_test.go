@@ -12,16 +12,11 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"reckon.dev/reckon/harness/cluster/embedded"
+	"reckon.dev/reckon/harness/tier"
 )
 
 func TestProvider(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes; not with -short")
-	}
-	binaries := os.Getenv("RECKON_TEST_BINARIES")
-	if binaries == "" {
-		t.Skip("RECKON_TEST_BINARIES is not set: it names a directory that holds etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kwok")
-	}
+	binaries := tier.Binaries(t)
 	p := New(embedded.Config{Root: t.TempDir()}).SetDefaults().WithName("e2e").WithPath(binaries)
 	kubeconfig, err := p.Create(t.Context())
 	if err != nil {
