@@ -95,7 +95,7 @@ func readersPlace(t *testing.T) string {
 		t.Fatal(err)
 	}
 	link(t, "results/baselines", filepath.Join(dir, "results/baselines"))
-	link(t, "scenarios/upgradenoop/testdata/fleet", filepath.Join(dir, "manifests"))
+	link(t, "manifests", filepath.Join(dir, "manifests"))
 	link(t, "manifests/fleet/base", filepath.Join(dir, "base"))
 	link(t, "manifests/fleet/services", filepath.Join(dir, "services"))
 	drill := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "docs/drills.md"))

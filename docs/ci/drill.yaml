@@ -4,7 +4,7 @@ apiVersion: reckon/v1
 kind: Drill
 metadata: {name: checkout}
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded, kubernetes: v1.34.3}
   scenarios:
   - name: rollback-window
     params: {replicas: 12, steps: [10, pause, 50, pause, 100], rollbackWindow: 3}

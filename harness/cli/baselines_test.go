@@ -36,6 +36,30 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 	}
 }
 
+func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
+	t.Parallel()
+	for given, want := range map[string]string{"": "v1.37.2", "v1.33.4": "v1.33.4"} {
+		f := &gateFlags{component: "argo-rollouts", from: "v1.8.3", to: "v1.9.2", Overrides: plan.Overrides{Kubernetes: given}}
+		p, err := f.plan(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, _ := p.joined(f)
+		for _, c := range all.Cells {
+			if got := c.Versions["kubernetes"]; got != want {
+				t.Errorf("%s runs on %s, want %s", c.Name, got, want)
+			}
+		}
+	}
+}
+
+func TestACarriedRunIsARunDirectory(t *testing.T) {
+	t.Parallel()
+	if err := checkRunDir("./" + results.Runs()[0] + "/"); err != nil {
+		t.Error(err)
+	}
+}
+
 // runsOfCells are the runs in a directory that are of cells of a plan.
 func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 	t.Helper()

@@ -99,16 +99,18 @@ func (a *app) bisect(ctx context.Context, arg string, f *bisectFlags) error {
 	if err != nil {
 		return err
 	}
-	if answer != bisect.Differs {
-		return s.without(answer)
-	}
 	find := bisect.Search
-	if f.baselines != "" {
+	if f.baselines != "" { // also between ends that are the same
 		find = bisect.InOrder
+	} else if answer != bisect.Differs {
+		return s.without(answer)
 	}
 	found, err := find(len(s.versions), func(i int) (bisect.Answer, error) { return s.trial(ctx, s.versions[i]) })
 	if err != nil {
 		return err
+	}
+	if answer != bisect.Differs && found.Differs == len(s.versions)-1 {
+		return s.without(answer)
 	}
 	s.found(found)
 	if len(found.Between) > 0 {
@@ -268,7 +270,7 @@ func recordedReleases(ctx context.Context, dir, component string) ([]string, err
 	return out, nil
 }
 
-// ends tries both ends: without a difference between them there is nothing to find.
+// ends holds the bad version against the good one.
 func (s *bisection) ends(ctx context.Context) (bisect.Answer, error) {
 	if s.output == "text" {
 		fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.component, s.good, s.bad, len(s.versions))
@@ -281,7 +283,7 @@ func (s *bisection) ends(ctx context.Context) (bisect.Answer, error) {
 	return s.trial(ctx, s.bad)
 }
 
-// without ends a search that did not begin.
+// without ends a search that has nothing to find.
 func (s *bisection) without(answer bisect.Answer) error {
 	what := "do not differ: there is nothing to find"
 	if answer == bisect.Skip {
@@ -346,7 +348,7 @@ func (s *bisection) tried(version string, answer bisect.Answer, why string) {
 func tell(c compare.Comparison) (bisect.Answer, string) {
 	for _, cell := range c.Cells {
 		if ds := cell.Behaviour(); len(ds) > 0 {
-			why := fmt.Sprintf("%s: %s %s, %s and %s", cell.Cell, ds[0].Kind, ds[0].Of, ds[0].A.Observed, ds[0].B.Observed)
+			why := fmt.Sprintf("%s: %s %s was %s, and is %s", cell.Cell, ds[0].Kind, ds[0].Of, ds[0].A.Observed, ds[0].B.Observed)
 			return bisect.Differs, why
 		}
 	}

@@ -34,7 +34,7 @@ func newDoctor(a *app) *cobra.Command {
 type finding struct {
 	ok       bool
 	what     string
-	optional bool // lacking it, only --provider kind does not work
+	optional bool // lacking it, drills on embedded clusters still work
 }
 
 func (a *app) doctor(ctx context.Context, output string) error {
@@ -121,27 +121,28 @@ func goCommand(ctx context.Context) finding {
 		return finding{ok: false, what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
 	}
 	if err != nil {
-		return finding{ok: false, what: "no go command in PATH: components are built from their Go modules"}
+		return finding{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
 	}
 	return finding{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": builds every component whose go.mod wants no newer one"}
 }
 
 func compiler() finding {
 	if _, err := exec.LookPath("gcc"); err != nil {
-		return finding{ok: true, what: "no gcc: only the race detector of `make test` needs it"}
+		return finding{ok: true, what: "no gcc: only `make test-race` needs it"}
 	}
-	return finding{ok: true, what: "gcc: `make test` can use the race detector"}
+	return finding{ok: true, what: "gcc: `make test-race` can use the race detector"}
 }
 
 // Building Kubernetes and one controller fills about 10 GB of the caches.
-const wantDisk, wantMemory, wantFiles = 12 << 30, 2 << 30, 4096
+const leastDisk, wantDisk, wantMemory, wantFiles = 2 << 30, 12 << 30, 2 << 30, 4096
 
 func freeDisk(dir string) finding {
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		var s unix.Statfs_t
 		if unix.Statfs(dir, &s) == nil {
 			free := s.Bavail * uint64(s.Bsize)
-			return finding{ok: free >= wantDisk, what: fmt.Sprintf("%d GB free at %s: a first build fills about 10 GB of caches", free>>30, dir)}
+			return finding{ok: free >= wantDisk, optional: free >= leastDisk,
+				what: fmt.Sprintf("%d GB free at %s: downloaded components take 1 GB, compiling them about 10", free>>30, dir)}
 		}
 	}
 	return finding{ok: false, what: "the free disk space cannot be read"}
@@ -175,7 +176,7 @@ func (a *app) registry(ctx context.Context) finding {
 		return finding{ok: false, what: err.Error()}
 	}
 	if _, err := b.Versions(ctx, toolchain.Catalogue()[0].Name); err != nil {
-		return finding{ok: true, what: "the Go module registry does not answer: only what is cached can be used"}
+		return finding{ok: true, what: "the Go module registry does not answer: nothing can be compiled"}
 	}
 	return finding{ok: true, what: "the Go module registry answers"}
 }

@@ -125,7 +125,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 func baselinesArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == n+1 && cmd.Flags().Changed("baselines") {
-			return fmt.Errorf("%d arguments where %d are expected: a directory of recordings is given as --baselines=DIR", n+1, n)
+			return fmt.Errorf("%d arguments, expected %d: a directory of recordings is given as --baselines=DIR", n+1, n)
 		}
 		return cobra.ExactArgs(n)(cmd, args)
 	}
@@ -326,7 +326,7 @@ func (f *gateFlags) makePlan() (gatePlan, error) {
 	if out.new, err = versioned(d, f.Overrides, f.component, f.to); err != nil {
 		return out, err
 	}
-	out.swaps, err = f.swapPlan()
+	out.swaps, err = f.swapPlan(d)
 	return out, err
 }
 
@@ -362,7 +362,7 @@ var replacing = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenari
 
 // swapPlan plans the change from the old version to the new one, for components whose
 // fleets there is a scenario for. These cells have no pair: they hold both versions.
-func (f *gateFlags) swapPlan() (*plan.Plan, error) {
+func (f *gateFlags) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
 	name, way := replacing[f.component], onTheWay(f.from, f.to)
 	// Without a fleet nobody has asked for releases on the way, nor for a way back.
 	far := f.component == scenario.Kubernetes && (len(way) > 0 || !later(f.to, f.from))
@@ -372,17 +372,20 @@ func (f *gateFlags) swapPlan() (*plan.Plan, error) {
 		}
 		return &plan.Plan{}, nil
 	}
+	d := drills.ForScenario(name)
 	o := plan.Overrides{
 		Set:      []string{"from=" + f.from, "to=" + f.to},
 		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage, Repeat: f.Repeat, Parallel: f.Parallel,
 	}
 	if f.component == scenario.Kubernetes {
 		o.Set = append(o.Set, "through=["+strings.Join(way, ", ")+"]")
+	} else {
+		d.Spec.Cluster.Kubernetes = beside.Spec.Cluster.Kubernetes
 	}
 	if f.fleet != "" {
 		o.Set = append(o.Set, "fleet="+f.fleet)
 	}
-	p, err := plan.New(drills.ForScenario(name), o)
+	p, err := plan.New(d, o)
 	if err != nil && f.fleet != "" { // nobody typed --set
 		err = errors.New(strings.Replace(err.Error(), "--set fleet=", "--fleet ", 1))
 	}

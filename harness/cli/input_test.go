@@ -158,7 +158,7 @@ func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
 		"run --resume=" + name:          "the campaign " + name + " is one of `reckon gate`, which resumes it",
 		"gate --resume":                 "the campaign " + name + " cannot go on, begin another: ",
 		"gate --resume --drill scaling": "--resume and --drill: what is run stands in the campaign",
-		"gate --baselines " + results + " argo v1.8.2 v1.8.3": "4 arguments where 3 are expected: a directory of recordings is given as --baselines=DIR",
+		"gate --baselines " + results + " argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
 	} {
 		code, stdout, stderr := inProcess(t, append(strings.Fields(args), "--quiet", "--results", results)...)
 		if code == cli.ExitPass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {

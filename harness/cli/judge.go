@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -62,6 +64,9 @@ func (a *app) judge(dirs []string, output string) error {
 
 // checkRunDir tells a mistyped path from a run that cannot be judged.
 func checkRunDir(dir string) error {
+	if slices.Contains(carried(), engine.RunDir(filepath.Clean(dir))) {
+		return nil
+	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return usage(fmt.Errorf("%s is no run directory", dir))
 	}

@@ -39,6 +39,13 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 	}
 }
 
+func TestTheDoctorLetsAMachineDoWithoutGo(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "lack  no go command") {
+		t.Errorf("Go is no lack that drills can do with:\n%s", stdout)
+	}
+}
+
 // withEngine puts a docker into PATH that does what the script says, and returns
 // where it notes what it is asked.
 func withEngine(t *testing.T, script string) (calls string) {

@@ -99,7 +99,7 @@ same flags: --plan takes the hash that it prints.
 	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "Ginkgo version filter, e.g. argo-rollouts=1.8.2")
 	cmd.Flags().StringVar(&f.junit, "junit", "", "write Ginkgo's JUnit report of all cells to this file")
 	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan has this hash")
-	cmd.Flags().StringVar(&f.shard, "shard", "", "run one part of the cells, such as 2/8; `reckon merge` makes one campaign of all parts")
+	cmd.Flags().StringVar(&f.shard, "shard", "", "run one part of the cells, such as 2/8; reckon merge makes one campaign of all parts")
 	outputs(cmd, &f.output, "text", "json", "markdown", roleOutput)
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
 	resumable(cmd, &f.resume)

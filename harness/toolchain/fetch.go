@@ -40,12 +40,15 @@ type Mirror struct {
 	At   string // https://mirror.example/k8s, or for images registry.example/quay
 }
 
+// place is a host with a path, if any; https unless it says otherwise.
+var place = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
+
 // ParseMirrors reads HOST=PLACE, separated by commas or blanks.
 func ParseMirrors(s string) ([]Mirror, error) {
 	var out []Mirror
 	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
 		host, at, ok := strings.Cut(f, "=")
-		if !ok || host == "" || at == "" || strings.Contains(host, "/") {
+		if !ok || host == "" || strings.Contains(host, "/") || !place.MatchString(at) {
 			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", f)
 		}
 		out = append(out, Mirror{host, strings.TrimSuffix(at, "/")})
@@ -61,14 +64,15 @@ func (f *fetcher) mirrored(url string) string {
 	}
 	host, rest, _ := strings.Cut(rest, "/")
 	for _, m := range f.mirrors {
-		if m.Host == host {
+		if m.Host != host {
+			continue
+		}
+		if scheme == "" || strings.Contains(m.At, "://") {
 			return m.At + "/" + rest
 		}
+		return scheme + "://" + m.At + "/" + rest
 	}
-	if scheme == "" {
-		return url
-	}
-	return scheme + "://" + host + "/" + rest
+	return url
 }
 
 // file downloads url to an executable file and returns its SHA-256. Sums is the address of

@@ -193,7 +193,7 @@ func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { begun(w); <-r.Context().Done() }, silence, silence},
 		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
 		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
-		"no such release":          {http.NotFound, "404", "404"},
+		"no such release":          {http.NotFound, "answers 404 Not Found", "answers 404 Not Found"},
 	} {
 		try := func(t *testing.T, r Release, says string) {
 			t.Parallel()
@@ -320,6 +320,7 @@ func TestChoicesAndMirrorsAreRead(t *testing.T) {
 	for in, want := range map[string]string{
 		"https://dl.k8s.io/release/v1/x":       "https://mirror.example/k8s/release/v1/x",
 		"quay.io/argoproj/argo-rollouts:v1":    "registry.example/quay/argoproj/argo-rollouts:v1",
+		"https://quay.io/file":                 "https://registry.example/quay/file",
 		"https://github.com/kwok":              "https://github.com/kwok",
 		"registry.istio.io/release/pilot:1.31": "registry.istio.io/release/pilot:1.31",
 	} {
@@ -327,7 +328,7 @@ func TestChoicesAndMirrorsAreRead(t *testing.T) {
 			t.Errorf("%s is looked for at %s, want %s", in, got, want)
 		}
 	}
-	for _, bad := range []string{"dl.k8s.io", "=x", "https://dl.k8s.io=https://x"} {
+	for _, bad := range []string{"dl.k8s.io", "=x", "a=", "a=ftp://x", "a=http://x:1;b=y", "https://dl.k8s.io=https://x"} {
 		if _, err := ParseMirrors(bad); err == nil || !strings.Contains(err.Error(), "expected HOST=PLACE") {
 			t.Errorf("%s: %v", bad, err)
 		}

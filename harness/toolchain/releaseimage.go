@@ -3,8 +3,10 @@ package toolchain
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 )
 
 // fromImage takes one program out of an image in a registry, and returns the
@@ -32,22 +35,30 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	img, err := remote.Image(parsed, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
 		remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithPlatform(v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH}))
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", at, err)
+		return "", refusedBy(at, err)
 	}
 	id, err := img.Digest()
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", at, err)
+		return "", refusedBy(at, err)
 	}
 	if want != "" && id.Hex != want {
 		return "", fmt.Errorf("%w: %s is sha256:%s, expected sha256:%s", ErrChecksum, ref, id.Hex, want)
 	}
 	if err := fromLayers(img, program, to); err != nil {
-		return "", fmt.Errorf("%s: %w", at, err)
+		return "", refusedBy(at, err)
 	}
 	if want != "" {
 		return id.Hex, nil
 	}
 	return id.Hex, f.remember(ref, id.Hex)
+}
+
+// refusedBy says what went wrong at a registry, without the page that came with a refusal.
+func refusedBy(at string, err error) error {
+	if refusal, ok := errors.AsType[*transport.Error](err); ok {
+		return fmt.Errorf("%s answers %d %s", at, refusal.StatusCode, http.StatusText(refusal.StatusCode))
+	}
+	return fmt.Errorf("%s: %w", at, err)
 }
 
 // reference reads an image's name, before which a mirror's address may have left a scheme.

@@ -17,7 +17,7 @@ import (
 // lists, several documents in a file.
 func TestManifestsAsTheyAreInRepositories(t *testing.T) {
 	t.Parallel()
-	p := planned(t, func(p *Params) { p.Fleet = "testdata/fleet" })
+	p := planned(t, func(p *Params) { p.Fleet = "../../manifests/examples/shop" })
 	f, err := p.read()
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestManifestsAsTheyAreInRepositories(t *testing.T) {
 
 func TestAFleetInTheMiddleOfUpdatesIsPausedWhereItCanBe(t *testing.T) {
 	t.Parallel()
-	p := planned(t, func(p *Params) { p.Fleet, p.Paused = "testdata/fleet", true })
+	p := planned(t, func(p *Params) { p.Fleet, p.Paused = "../../manifests/examples/shop", true })
 	var paused []string
 	for _, m := range p.Inventory.Members {
 		if m.Paused {
@@ -122,6 +122,11 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 				"Not part of the run", "f.yaml:9: is no object",
 			},
 			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/calm untouched"},
+		},
+		"nothing tested": {
+			[]string{lost}, "no Rollout can be tested: claims and guards say nothing of this fleet",
+			[]string{"Touched by v1.9.2: not known", "Not tested: 1 of 1 Rollouts", "drill/lost: it refers to Service drill/gone"},
+			[]string{"drill/lost not tested"},
 		},
 		"nothing touched": {
 			[]string{calm, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",

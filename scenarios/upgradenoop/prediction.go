@@ -98,6 +98,9 @@ func groupOf(version string) rollouts.Group {
 
 // notes begin with the answer: what is touched, and what is not known.
 func (k *key) notes() []string {
+	if len(k.untested()) == len(k.fates) {
+		return []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
+	}
 	var out []string
 	for i, l := range k.legs {
 		var names []string
@@ -107,7 +110,7 @@ func (k *key) notes() []string {
 		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"), len(names), len(k.fates), named(names)), ", "))
 	}
 	if n := len(k.untested()); n > 0 {
-		out = append(out, fmt.Sprintf("not tested: %d of %d Rollouts, for reasons below", n, len(k.fates)))
+		out = append(out, fmt.Sprintf("not tested: %d of %d Rollouts", n, len(k.fates)))
 	}
 	var promoted []string
 	for _, c := range k.fates {
