@@ -90,7 +90,7 @@ digests: build
 	  $(addprefix kubernetes@,$(call VERSIONS,'v1\.3[0-9]\.[0-9]+')) $(addprefix argo-rollouts@,$(call VERSIONS,'v1\.([7-9]|1[0-9])\.[0-9]+'))
 	sort -k2 bin/digests/releases.sha256 > harness/toolchain/pins/releases.sha256
 
-# What needs no cluster, in seconds.
+# What needs no cluster.
 unit:
 	$(SHARED) $(TEST) -short ./...
 
