@@ -112,23 +112,31 @@ func (s *releaseSource) moduleByProxy(ctx context.Context, f *fetcher, query, wo
 		return "", "", err
 	}
 	archive := filepath.Join(work, "module.zip")
-	if _, err := f.file(ctx, proxy+"/"+escaped+"/@v/"+query+".zip", "", archive); err != nil {
+	_, err = f.file(ctx, proxy+"/"+escaped+"/@v/"+query+".zip", "", archive, func(archive string) (err error) {
+		sum, err = s.moduleSum(archive, query)
+		return err
+	})
+	if err != nil {
 		return "", "", err
-	}
-	if sum, err = dirhash.HashZip(archive, dirhash.Hash1); err != nil {
-		return "", "", err
-	}
-	if s.component.Pin != "" && query == s.component.Default {
-		p, err := committedPin(s.component.Pin)
-		if err != nil {
-			return "", "", err
-		}
-		if want := p.moduleSum(s.component.Module, query); sum != want {
-			return "", "", fmt.Errorf("%w: %s %s is %s, expected %s", ErrChecksum, s.component.Module, query, sum, want)
-		}
 	}
 	root = filepath.Join(work, "module")
 	return root, sum, unzipAssets(archive, s.component, root)
+}
+
+// moduleSum is the checksum of a module's archive: of the default version, that of its pin.
+func (s *releaseSource) moduleSum(archive, query string) (string, error) {
+	sum, err := dirhash.HashZip(archive, dirhash.Hash1)
+	if err != nil || s.component.Pin == "" || query != s.component.Default {
+		return sum, err
+	}
+	p, err := committedPin(s.component.Pin)
+	if err != nil {
+		return "", err
+	}
+	if want := p.moduleSum(s.component.Module, query); sum != want {
+		return "", fmt.Errorf("%w: it is %s, expected %s", ErrChecksum, sum, want)
+	}
+	return sum, nil
 }
 
 // unzipAssets writes the files of a module's archive that the component's patterns

@@ -111,6 +111,9 @@ func unpackBundle(r io.Reader, dir string) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrBundle, err)
 		}
+		if h.Typeflag == tar.TypeDir { // of one that was packed again
+			continue
+		}
 		name := filepath.FromSlash(h.Name)
 		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(name) || len(strings.Split(h.Name, "/")) < 4 || !strings.HasPrefix(h.Name, "bin/") {
 			return fmt.Errorf("%w: it holds %q", ErrBundle, h.Name)

@@ -16,7 +16,7 @@ var (
 	ErrGoTooOld           = errors.New("a newer Go is needed")
 	ErrNoGo               = errors.New("no usable go command")
 	ErrNoNetwork          = errors.New("the module registry cannot be reached")
-	ErrChecksum           = errors.New("module checksum differs")
+	ErrChecksum           = errors.New("checksum differs")
 	ErrNoSpace            = errors.New("no space left")
 	ErrDirectory          = errors.New("directory cannot be built")
 	ErrDamaged            = errors.New("cached binary is damaged")

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"embed"
+	_ "embed"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -34,56 +34,16 @@ func (s *workshop) fetcher(m *meter) *fetcher {
 	return &fetcher{cache: s.cache, mirrors: s.mirrors, client: client, meter: m}
 }
 
-// Mirror is a place that serves what another host has, in the same layout.
-type Mirror struct {
-	Host string // dl.k8s.io
-	At   string // https://mirror.example/k8s, or for images registry.example/quay
-}
-
-// place is a host with a path, if any; https unless it says otherwise.
-var place = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
-
-// ParseMirrors reads HOST=PLACE, separated by commas or blanks.
-func ParseMirrors(s string) ([]Mirror, error) {
-	var out []Mirror
-	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
-		host, at, ok := strings.Cut(f, "=")
-		if !ok || host == "" || strings.Contains(host, "/") || !place.MatchString(at) {
-			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", f)
-		}
-		out = append(out, Mirror{host, strings.TrimSuffix(at, "/")})
-	}
-	return out, nil
-}
-
-// mirrored is where an address is looked for: url with a scheme, or an image's name.
-func (f *fetcher) mirrored(url string) string {
-	scheme, rest, ok := strings.Cut(url, "://")
-	if !ok {
-		scheme, rest = "", url
-	}
-	host, rest, _ := strings.Cut(rest, "/")
-	for _, m := range f.mirrors {
-		if m.Host != host {
-			continue
-		}
-		if scheme == "" || strings.Contains(m.At, "://") {
-			return m.At + "/" + rest
-		}
-		return scheme + "://" + m.At + "/" + rest
-	}
-	return url
-}
-
-// file downloads url to an executable file and returns its SHA-256. Sums is the address of
-// published digests, or empty.
-func (f *fetcher) file(ctx context.Context, url, sums, to string) (digest string, err error) {
+// file downloads url to an executable file, hands that to use, and returns its SHA-256. Sums is
+// the address of published digests, or empty. A first digest is kept only of what could be used:
+// where none is published, that of an error page would refuse the real file ever after.
+func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file string) error) (digest string, err error) {
 	known, err := f.known(url)
 	if err != nil {
 		return "", err
 	}
 	want := known
-	if want == "" && sums != "" {
+	if want.digest == "" && sums != "" {
 		if want, err = f.published(ctx, sums, path.Base(url)); err != nil {
 			return "", err
 		}
@@ -98,26 +58,44 @@ func (f *fetcher) file(ctx context.Context, url, sums, to string) (digest string
 		return "", err
 	}
 	digest = hex.EncodeToString(h.Sum(nil))
-	if want != "" && digest != want {
-		return "", fmt.Errorf("%w: %s has SHA-256 %s, expected %s", ErrChecksum, url, digest, want)
+	at := public(f.mirrored(url))
+	if err := want.check(at, digest); err != nil {
+		return "", err
 	}
-	if known != "" {
+	if err := use(to); err != nil {
+		return "", fmt.Errorf("%s: %w", at, err)
+	}
+	if known.digest != "" {
 		return digest, nil
 	}
 	return digest, f.remember(url, digest)
 }
 
+// expectation is a SHA-256, and who says so. The zero value expects nothing.
+type expectation struct{ digest, by string }
+
+func (e expectation) check(at, digest string) error {
+	if e.digest == "" || e.digest == digest {
+		return nil
+	}
+	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksum, at, digest, e.digest, e.by)
+}
+
 // get writes what an address serves.
 func (f *fetcher) get(ctx context.Context, url string, to io.Writer) error {
-	at := f.mirrored(url)
+	url = f.mirrored(url)
+	at := public(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
+	unreached := func(err error) error {
+		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer one repeats the address
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return unreached(err)
 	}
 	resp, err := f.client.Do(req)
 	if err != nil {
-		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer one repeats the address
+		return unreached(err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -133,53 +111,53 @@ var sha256sum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // published reads the digest of a file from an address: the digest alone, or the
 // line of the file's name.
-func (f *fetcher) published(ctx context.Context, url, name string) (string, error) {
+func (f *fetcher) published(ctx context.Context, url, name string) (expectation, error) {
 	var text bytes.Buffer
 	if err := f.get(ctx, url, &text); err != nil {
-		return "", err
+		return expectation{}, err
 	}
+	at := public(f.mirrored(url))
 	for line := range strings.Lines(text.String()) {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || !sha256sum.MatchString(fields[0]) {
 			continue
 		}
 		if len(fields) == 1 || strings.TrimPrefix(fields[1], "*") == name {
-			return fields[0], nil
+			return expectation{fields[0], at}, nil
 		}
 	}
-	return "", fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, url, name)
+	return expectation{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, at, name)
 }
 
 // released are digests of what shipped drills name, one a line as sha256sum prints
 // them, with the address in place of the file: "make digests" writes them.
 //
 //go:embed pins/releases.sha256
-var released embed.FS
+var released string
 
 // digests is the file that keeps the digests of what was fetched.
 func (c cache) digests() string { return filepath.Join(c.dir, "releases.sha256") }
 
-// known is the digest that an address had before, or "".
-func (f *fetcher) known(url string) (string, error) {
-	pinned, err := released.ReadFile("pins/releases.sha256")
-	if err != nil {
-		return "", err
-	}
+// known is the digest that an address had before, if any.
+func (f *fetcher) known(url string) (expectation, error) {
 	kept, err := os.ReadFile(f.cache.digests())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", err
+		return expectation{}, err
 	}
-	for line := range bytes.Lines(append(append(pinned, '\n'), kept...)) {
-		if digest, of, ok := strings.Cut(strings.TrimSpace(string(line)), "  "); ok && of == url {
-			return digest, nil
+	for _, list := range []struct{ lines, by string }{{released, "this reckon"}, {string(kept), f.cache.digests()}} {
+		for line := range strings.Lines(list.lines) {
+			if digest, of, ok := strings.Cut(strings.TrimSpace(line), "  "); ok && of == public(url) {
+				return expectation{digest, list.by}, nil
+			}
 		}
 	}
-	return "", nil
+	return expectation{}, nil
 }
 
 // remember keeps the digest of the first time, which later ones must have. A line is
 // one write, so builders side by side do not mix theirs; the first of an address counts.
 func (f *fetcher) remember(url, digest string) error {
+	url = public(url)
 	f.meter.say(PhaseTrusted, url+"@sha256:"+digest)
 	kept, err := os.OpenFile(f.cache.digests(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/module"
@@ -125,16 +127,34 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	}
 	url := s.fill(r.File, name)
 	if in == "" {
-		digest, err = f.file(ctx, url, s.sums(url, name), to)
+		digest, err = f.file(ctx, url, s.sums(url, name), to, isProgram)
 		return url, digest, err
 	}
 	archive := filepath.Join(work, path.Base(url))
-	if digest = seen[url]; digest == "" {
-		if digest, err = f.file(ctx, url, s.sums(url, name), archive); err != nil {
-			return "", "", err
-		}
+	unpack := func(archive string) error { return fromArchive(archive, in, to) }
+	if digest = seen[url]; digest != "" {
+		return url, digest, unpack(archive)
 	}
-	return url, digest, fromArchive(archive, in, to)
+	digest, err = f.file(ctx, url, s.sums(url, name), archive, unpack)
+	return url, digest, err
+}
+
+// isProgram refuses what Linux could not execute: an error page, or a download that was cut
+// where the host had not said how long it is. kwok publishes no digest that would tell.
+func isProgram(file string) error {
+	data, err := os.ReadFile(file)
+	if err != nil || bytes.HasPrefix(data, []byte("#!")) {
+		return err
+	}
+	// The headers of the sections are read too, wherever the linker has put them.
+	f, err := elf.NewFile(bytes.NewReader(data))
+	size := uint64(len(data))
+	if err != nil ||
+		slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Off+p.Filesz > size }) ||
+		slices.ContainsFunc(f.Sections, func(s *elf.Section) bool { return s.Type != elf.SHT_NOBITS && s.Offset+s.FileSize > size }) {
+		return fmt.Errorf("its %d bytes are no whole program: they begin with %q", size, data[:min(size, 24)])
+	}
+	return nil
 }
 
 func (s *releaseSource) sums(url, program string) string {
@@ -155,11 +175,11 @@ func fromArchive(archive, name, to string) error {
 	defer f.Close()
 	z, err := gzip.NewReader(f)
 	if err != nil {
-		return fmt.Errorf("%s: %w", filepath.Base(archive), err)
+		return err
 	}
 	found, err := fromTar(z, name, to)
 	if err == nil && !found {
-		err = fmt.Errorf("%s holds no %s", filepath.Base(archive), name)
+		err = fmt.Errorf("the archive holds no %s", name)
 	}
 	return err
 }

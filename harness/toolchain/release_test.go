@@ -34,6 +34,8 @@ type publisher struct {
 	files map[string]http.HandlerFunc
 	blobs http.HandlerFunc // in the registry's place, if set
 	url   string
+	// password is that of the user "me", if one is wanted.
+	password string
 }
 
 func newPublisher(t *testing.T) *publisher {
@@ -41,6 +43,11 @@ func newPublisher(t *testing.T) *publisher {
 	p := &publisher{files: map[string]http.HandlerFunc{}}
 	images := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, password, _ := r.BasicAuth(); p.password != "" && (user != "me" || password != p.password) {
+			w.Header().Set("WWW-Authenticate", `Basic realm="mirror"`)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
 		if serve := p.files[r.URL.Path]; serve != nil {
 			serve(w, r)
 			return
@@ -214,6 +221,66 @@ func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 	}
 }
 
+// Where the makers publish no digest, the file itself has to tell.
+func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := isProgram(self); err != nil {
+		t.Errorf("this test: %v", err)
+	}
+	whole, err := os.ReadFile(self)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, body := range map[string][]byte{
+		"nothing":                     {},
+		"an error with status 200":    []byte(`{"error": "sign in"}`),
+		"a login page as a download":  []byte("<html>Sign in</html>"),
+		"a program without its half":  whole[:len(whole)/2],
+		"a program without last byte": whole[:len(whole)-1],
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, p := newBench(t), newPublisher(t)
+			p.files[binaryAt] = func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", "application/octet-stream")
+				_, _ = w.Write(body) // the test fails by what is missing
+			}
+			b.released(p, Release{File: binary})
+			b.wantNextSource(t, fmt.Sprintf("%s%s: its %d bytes are no whole program", p.url, binaryAt, len(body)))
+		})
+	}
+}
+
+func TestTheLoginOfAMirrorIsSentAndNeverTold(t *testing.T) {
+	t.Parallel()
+	for name, r := range map[string]Release{"a file": {File: binary}, "an image": {Image: "images.example/org/widget:{version}", In: "bin/{program}"}} {
+		for password, want := range map[string]string{"secret%40": FromRelease, "secret": FromModule} {
+			t.Run(name+" from "+want, func(t *testing.T) {
+				t.Parallel()
+				b, p := newBench(t), newPublisher(t)
+				p.push(t, "org/widget:v1.0.0")
+				p.files[binaryAt], p.password = text(program), "secret@"
+				b.released(p, r)
+				for i := range b.builder.Mirrors {
+					b.builder.Mirrors[i].At = "http://me:" + password + "@" + p.host()
+				}
+				a := b.build(Request{Component: "widget"})
+				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // none where it was refused
+				if told := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(told, "secret") {
+					t.Errorf("want from %s, and no password in %s", want, told)
+				}
+			})
+		}
+	}
+	if _, err := ParseMirrors("a=ftp://me:secret@x"); err == nil || !strings.HasPrefix(err.Error(), `"a=ftp://x" is no mirror`) {
+		t.Errorf("error %v", err)
+	}
+}
+
 func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
 	t.Parallel()
 	b, p := newBench(t), newPublisher(t)
@@ -254,8 +321,8 @@ func TestAReleaseThatChangesIsNotTakenAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.files[binaryAt] = text(program + "# and more\n")
-	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) {
-		t.Errorf("error %v, want %v", err, ErrChecksum)
+	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) || !strings.Contains(err.Error(), cache{b.builder.Cache}.digests()) {
+		t.Errorf("error %v, want %v and the file that has the first one", err, ErrChecksum)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"runtime"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ import (
 // digest of the image for this machine. No engine takes part, and only the layers
 // above the program's own are read beside it.
 func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (digest string, err error) {
-	at := f.mirrored(ref)
+	at := public(f.mirrored(ref))
 	f.meter.send(PhaseDownload, 0, 0, at)
 	parsed, err := reference(at)
 	if err != nil {
@@ -33,7 +34,7 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 		return "", err
 	}
 	img, err := remote.Image(parsed, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
-		remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithPlatform(v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH}))
+		credentials(f.mirrored(ref)), remote.WithPlatform(v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH}))
 	if err != nil {
 		return "", refusedBy(at, err)
 	}
@@ -41,16 +42,30 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	if err != nil {
 		return "", refusedBy(at, err)
 	}
-	if want != "" && id.Hex != want {
-		return "", fmt.Errorf("%w: %s is sha256:%s, expected sha256:%s", ErrChecksum, ref, id.Hex, want)
+	if err := want.check(at, id.Hex); err != nil {
+		return "", err
 	}
 	if err := fromLayers(img, program, to); err != nil {
 		return "", refusedBy(at, err)
 	}
-	if want != "" {
+	if want.digest != "" {
 		return id.Hex, nil
 	}
 	return id.Hex, f.remember(ref, id.Hex)
+}
+
+// credentials are the login in a mirror's address, else what `docker login` has kept.
+func credentials(at string) remote.Option {
+	found := login.FindStringSubmatch(at)
+	if found == nil {
+		return remote.WithAuthFromKeychain(authn.DefaultKeychain)
+	}
+	u, err := url.Parse("//" + found[3] + "@host") // undoes %40, as for files
+	if err != nil {
+		return remote.WithAuth(authn.Anonymous)
+	}
+	password, _ := u.User.Password()
+	return remote.WithAuth(&authn.Basic{Username: u.User.Username(), Password: password})
 }
 
 // refusedBy says what went wrong at a registry, without the page that came with a refusal.

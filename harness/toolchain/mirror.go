@@ -1,0 +1,54 @@
+package toolchain
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Mirror is a place that serves what another host has, in the same layout.
+type Mirror struct {
+	Host string // dl.k8s.io
+	At   string // https://mirror.example/k8s, or for images registry.example/quay
+}
+
+// place is a host with a path, if any; https unless it says otherwise.
+var place = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
+
+// ParseMirrors reads HOST=PLACE, separated by commas or blanks.
+func ParseMirrors(s string) ([]Mirror, error) {
+	var out []Mirror
+	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
+		host, at, ok := strings.Cut(f, "=")
+		if !ok || host == "" || strings.Contains(host, "/") || !place.MatchString(at) {
+			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", public(f))
+		}
+		out = append(out, Mirror{host, strings.TrimSuffix(at, "/")})
+	}
+	return out, nil
+}
+
+// mirrored is where an address is looked for: url with a scheme, or an image's name.
+func (f *fetcher) mirrored(url string) string {
+	scheme, rest, ok := strings.Cut(url, "://")
+	if !ok {
+		scheme, rest = "", url
+	}
+	host, rest, _ := strings.Cut(rest, "/")
+	for _, m := range f.mirrors {
+		if m.Host != host {
+			continue
+		}
+		if scheme == "" || strings.Contains(m.At, "://") {
+			return m.At + "/" + rest
+		}
+		return scheme + "://" + m.At + "/" + rest
+	}
+	return url
+}
+
+// login finds USER:PASSWORD@ before a host, also where that follows HOST=.
+var login = regexp.MustCompile(`^([^/:=]*=)?(\w+://)?([^/]+)@`)
+
+// public is an address without its login, as it is printed and kept: logs of CI are read by many.
+func public(at string) string { return login.ReplaceAllString(at, "$1$2") }
