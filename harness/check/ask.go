@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/strict"
 	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/subject"
 )
 
 // answer is what a situation does to a specimen of some size. Refused is why its scenario
@@ -106,10 +107,11 @@ func (q *question) read(of *specimen) (err error) {
 			}
 		}
 	}
-	if err := read.Fill(q.params, func(param string) bool { return slices.Contains(given, param) }); err != nil {
-		return fmt.Errorf("%w: %w", errNotThere, err)
+	err = read.Fill(q.params, func(param string) bool { return slices.Contains(given, param) })
+	if errors.As(err, new(subject.OtherStrategy)) {
+		return errNotThere
 	}
-	return nil
+	return err
 }
 
 // sized are the parameters of a size, and what the situation sets of them.

@@ -4,6 +4,7 @@
 package check
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"time"
@@ -84,6 +85,22 @@ func (k *kin) flaw() string {
 		return err.Error()
 	}
 	return ""
+}
+
+// unanswered is why no situation could be asked of a size, "" if one could: no finding is no
+// good news then.
+func (k *kin) unanswered(replicas int) string {
+	var why error
+	for _, s := range k.studies {
+		if s.asked[replicas] > 0 {
+			return ""
+		}
+		why = cmp.Or(why, s.refused[replicas])
+	}
+	if why == nil {
+		return ""
+	}
+	return why.Error()
 }
 
 // group puts equal Rollouts together.

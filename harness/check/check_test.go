@@ -104,6 +104,21 @@ func TestKnownHazardsAreFound(t *testing.T) {
 	}
 }
 
+// What no situation can be asked of has no findings of harm, and must not pass for that.
+func TestARolloutThatNothingCanBeAskedOfIsNotChecked(t *testing.T) {
+	t.Parallel()
+	for steps, want := range map[string]string{
+		"[{setWeight: 5}, {setweight: 100}]":            "steps[1] has none of setWeight",
+		"[{setWeight: 5, pause: {}}, {setWeight: 100}]": "expected exactly one of",
+		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
+	} {
+		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
+		if len(r.Findings) != 1 || r.Findings[0].Situation != findings.Unchecked || !strings.Contains(r.Findings[0].Harms[0].End, want) {
+			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
+		}
+	}
+}
+
 func all(want string) map[string]string {
 	out := map[string]string{}
 	for _, version := range releases {

@@ -13,7 +13,7 @@ type study struct {
 	// harms and heals are those of the sizes that are harmed; nil: no edit is known.
 	harms map[int][]findings.Harm
 	heals map[int]*edited
-	// asked is the size that was asked about in place of a harmed one.
+	// asked has the sizes that got an answer, each with the size that was asked about in its place.
 	asked map[int]int
 	// refused are why the scenario does not take some sizes.
 	refused map[int]error
@@ -32,6 +32,8 @@ func (a *asker) study(s *Situation, of *specimen, sizes []int) study {
 			out.refused[n] = found.refused
 		case len(found.harms) > 0:
 			out.harms[n], out.asked[n], harmed = found.harms, found.replicas, append(harmed, n)
+		default:
+			out.asked[n] = found.replicas
 		}
 	}
 	if len(harmed) > 0 {

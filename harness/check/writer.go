@@ -106,7 +106,7 @@ func unasked(kins []*kin) []findings.Unasked {
 
 // member are the findings about one Rollout.
 func (w *writer) member(m member, k *kin) []findings.Finding {
-	if flaw := cmp.Or(m.flaw, k.flaw()); flaw != "" {
+	if flaw := cmp.Or(m.flaw, k.flaw(), k.unanswered(m.most)); flaw != "" {
 		return []findings.Finding{unchecked(nameOf(m.Object), rolloutOf(m.Object).Manifest, flaw)}
 	}
 	var out []findings.Finding

@@ -105,7 +105,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 // failing says whether something is unsafe that nobody accepts, or comes of another version of
 // the controller alone.
 func failing(r *findings.Report) bool {
-	return len(r.Failing()) > 0 || r.Change != nil && slices.ContainsFunc(r.Change.Touched, func(t findings.Touched) bool { return t.Disturbs })
+	return len(r.Failing()) > 0 || r.Change != nil && r.Change.Disturbed() > 0
 }
 
 // versions checks those that are given.

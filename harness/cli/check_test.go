@@ -63,14 +63,15 @@ func TestCheck(t *testing.T) {
 		"bad --baseline " + known:       {cli.ExitPass, "0 unsafe; 1 finding accepted"},
 		"good bad --version v1.9.2":     {cli.ExitFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
 		"bad --from v1.8.3 --to v1.9.2": {cli.ExitPass, "0 new and 0 gone since v1.8.3"},
-		"none":                          {cli.ExitUsage, "the fleet has no Rollout"},
-		"gone":                          {cli.ExitUsage, "no such file"},
-		"bad --baseline " + bad:         {cli.ExitUsage, "expected what reckon check -o json="},
-		"bad --from v1.8.3":             {cli.ExitUsage, "[to]"},
-		"bad --version 1.9":             {cli.ExitUsage, `"1.9" is no version, expected one such as v1.9.2`},
-		"bad -o json -o github":         {cli.ExitUsage, "json goes to standard output already, expected github=FILE"},
-		"bad -o srif=x":                 {cli.ExitUsage, `did you mean "sarif"?`},
-		"":                              {cli.ExitUsage, "requires at least 1 arg"},
+		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {cli.ExitFail, "2 disturbed by the upgrade"},
+		"none":                  {cli.ExitUsage, "the fleet has no Rollout"},
+		"gone":                  {cli.ExitUsage, "no such file"},
+		"bad --baseline " + bad: {cli.ExitUsage, "expected what reckon check -o json="},
+		"bad --from v1.8.3":     {cli.ExitUsage, "[to]"},
+		"bad --version 1.9":     {cli.ExitUsage, `"1.9" is no version, expected one such as v1.9.2`},
+		"bad -o json -o github": {cli.ExitUsage, "json goes to standard output already, expected github=FILE"},
+		"bad -o srif=x":         {cli.ExitUsage, `did you mean "sarif"?`},
+		"":                      {cli.ExitUsage, "requires at least 1 arg"},
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()

@@ -41,6 +41,16 @@ type Touched struct {
 	Disturbs bool `json:"disturbs"`
 }
 
+// Disturbed is how many Rollouts lose pods or traffic by the change of the version alone.
+func (c *Change) Disturbed() (rollouts int) {
+	for _, t := range c.Touched {
+		if t.Disturbs {
+			rollouts += len(t.Rollouts)
+		}
+	}
+	return rollouts
+}
+
 // key tells findings of one report apart. Lines move.
 type key struct{ situation, rollout, file, end string }
 

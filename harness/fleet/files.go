@@ -176,7 +176,7 @@ func (c chart) sum(files []*file) {
 	}
 	if count > 0 {
 		last := files[len(files)-1]
-		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("is a Helm chart: render it first, with helm template; documents that cannot be read before: %d", count)})
+		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("is a Helm chart: render it first, with helm template (unread as they stand: %d of its documents)", count)})
 	}
 }
 

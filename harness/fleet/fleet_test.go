@@ -339,7 +339,7 @@ func TestAnUnrenderedDirectorySaysHowToRenderIt(t *testing.T) {
 	}{
 		"a chart": {
 			map[string]string{"Chart.yaml": "apiVersion: v2\nname: x\n", "values.yaml": "a: b\n", "templates/r.yaml": "kind: {{ .Values.a }}\n"},
-			"of 1 that cannot be read or loaded the first is Chart.yaml: is a Helm chart: render it first, with helm template; documents that cannot be read before: 3",
+			"of 1 that cannot be read or loaded the first is Chart.yaml: is a Helm chart: render it first, with helm template (unread as they stand: 3 of its documents)",
 		},
 		"a chart behind other files":   {map[string]string{".ci.yml": "a: b\n", "x/Chart.yaml": "name: x\n"}, "of 2 that cannot be read or loaded the first is x/Chart.yaml: is a Helm chart"},
 		"a kustomization":              {map[string]string{"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [../base]\n"}, "kustomize build"},

@@ -118,6 +118,9 @@ func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 		most = *canary.TrafficRouting.MaxTrafficWeight
 	}
 	for i, step := range canary.Steps {
+		if step == (v1alpha1.CanaryStep{}) { // the API server drops a field that is misspelt
+			return fmt.Sprintf(".steps[%d] has none of setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin", i)
+		}
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > most) {
 			return fmt.Sprintf(".steps[%d].setWeight is %d, expected 0 to %d", i, *w, most)
 		}

@@ -41,8 +41,17 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 	for _, n := range r.Notes {
 		t.paragraph("note: ", n)
 	}
+	told := slices.Concat(r.Failing(), r.Aside)
+	if r.Change != nil {
+		told = append(told, r.Change.Gone...)
+	}
 	for _, guard := range slices.Sorted(maps.Keys(r.Guards)) {
-		t.paragraph(guard+": ", r.Guards[guard])
+		harmed := func(f findings.Finding) bool {
+			return slices.ContainsFunc(f.Harms, func(h findings.Harm) bool { return h.Guard == guard })
+		}
+		if slices.ContainsFunc(told, harmed) {
+			t.paragraph(guard+": ", r.Guards[guard])
+		}
 	}
 	t.paragraph("", checked(r))
 	return t.err
@@ -217,6 +226,9 @@ func checked(r *findings.Report) string {
 	}
 	if c := r.Change; c != nil {
 		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Come), len(c.Gone), c.From)
+		if n := c.Disturbed(); n > 0 {
+			text += fmt.Sprintf("; %d disturbed by the upgrade", n)
+		}
 	}
 	return text
 }

@@ -269,7 +269,7 @@ func (r *Reading) Fill(params any, given func(param string) bool) error {
 func (r *reading) fill(params any, values map[string]value, given func(string) bool) error {
 	known := scenario.Describe(params)
 	if err := r.fits(known); err != nil {
-		return err
+		return OtherStrategy{err}
 	}
 	set := map[string]any{}
 	for _, p := range known {
@@ -310,6 +310,9 @@ func (r *reading) unheeded(known []scenario.Param, values map[string]value) {
 func has(known []scenario.Param, name string) bool {
 	return slices.ContainsFunc(known, func(p scenario.Param) bool { return p.Name == name })
 }
+
+// OtherStrategy is the error of a scenario that is not about such a Rollout, which is in order.
+type OtherStrategy struct{ error }
 
 // fits refuses a strategy that the scenario is not about.
 func (r *reading) fits(known []scenario.Param) error {
