@@ -58,6 +58,22 @@ func unknownFlag(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s", err, nearest.Hint(name, known))
 }
 
+// subjects are the flags that say what a command is about, with what each takes. Left empty, as by
+// a shell variable that is not set, the command would answer about something else, and may pass.
+var subjects = map[string]string{
+	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
+	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
+}
+
+func refuseEmptySubjects(cmd *cobra.Command, _ []string) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if what, ok := subjects[f.Name]; ok && f.Value.String() == "" {
+			err = fmt.Errorf("--%s: %s is missing", f.Name, what)
+		}
+	})
+	return usage(err)
+}
+
 // drillArg wants the one argument that says what is asked about.
 func drillArg(_ *cobra.Command, args []string) error {
 	switch len(args) {
@@ -84,6 +100,10 @@ func before(cmd *cobra.Command, check func(*cobra.Command) error) {
 
 // examples are commands as the help shows them.
 func examples(commands ...string) string { return "  " + strings.Join(commands, "\n  ") }
+
+func parallelFlag(cmd *cobra.Command, parallel *int) {
+	cmd.Flags().IntVar(parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+}
 
 func resultsFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "results", defaultResults, "directory for results")

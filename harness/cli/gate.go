@@ -113,7 +113,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&f.drill, "drill", "", "drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
 	cmd.Flags().StringVar(&f.fleet, "fleet", "", "manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
 	baselinesFlag(cmd, &f.baselines, "take the old version's runs from this directory of recordings in place of running it")
-	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+	parallelFlag(cmd, &f.Parallel)
 	cmd.Flags().IntVar(&f.search, "search", 0, "argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)

@@ -48,6 +48,7 @@ is written. -o role prints Roles with the rights that it takes.`,
 	}
 	cmd.AddCommand(endsAtOnce(newGatePlan(a)))
 	overrideFlags(cmd, &o)
+	parallelFlag(cmd, &o.Parallel)
 	yours.add(cmd)
 	cmd.Flags().IntVar(&shards, "shards", 0, "deal the cells to so many machines; -o github and gitlab print the matrix of jobs")
 	outputs(cmd, &output, "text", "json", "github", "gitlab", roleOutput)

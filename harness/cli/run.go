@@ -101,7 +101,7 @@ same flags: --plan takes the hash that it prints.
 	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan has this hash")
 	cmd.Flags().StringVar(&f.shard, "shard", "", "run one part of the cells, such as 2/8; reckon merge makes one campaign of all parts")
 	outputs(cmd, &f.output, "text", "json", "markdown", roleOutput)
-	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+	parallelFlag(cmd, &f.Parallel)
 	resumable(cmd, &f.resume)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	cmd.Flags().BoolVar(&f.keep, "keep", false, "leave each cluster up after its run until Ctrl-C; with --on, leave the Job")
@@ -142,9 +142,6 @@ func overrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
 	complete(cmd, "provider", cluster.Providers())
 	before(cmd, func(cmd *cobra.Command) error {
-		if cmd.Flags().Changed("kubernetes") && o.Kubernetes == "" {
-			return errors.New("--kubernetes: the version is missing")
-		}
 		if cmd.Flags().Changed("repeat") && o.Repeat < 1 {
 			return fmt.Errorf("--repeat: %d is no number of repetitions, expected at least 1", o.Repeat)
 		}

@@ -23,13 +23,20 @@ func unlike(c cells, side string, others []cells) []string {
 	return least
 }
 
+// mostShown bytes of two values are told. Of longer ones, such as a whole manifest, the name is.
+const mostShown = 160
+
 func differing(own, other Name, side string) []string {
 	a, b := members(own), members(other)
 	names := maps.Clone(a)
 	maps.Copy(names, b)
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if a[name] != b[name] {
+		switch {
+		case a[name] == b[name]:
+		case len(a[name])+len(b[name]) > mostShown:
+			out = append(out, name)
+		default:
 			out = append(out, fmt.Sprintf("%s %s, and %s in %s", name, orUnset(a[name]), orUnset(b[name]), side))
 		}
 	}

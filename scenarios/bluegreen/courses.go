@@ -52,6 +52,10 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 		drill = slices.Concat(drill, p.approval(), moves.OneByOne(moves.V2, p.stage(), more), gone)
 	}
 	plan := moves.Listed(on, p.spec(), p.Quiet, setUp, drill)
+	// No guard tells of it: the version that is fled has all its pods.
+	if back := p.Course == Rollback || p.Course == RollbackEarly; back && plan.Rows[len(plan.Rows)-1].Active != moves.V1 {
+		plan.Notes = append(plan.Notes, "the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
+	}
 	// Old ReplicaSets must be kept for the course to be what it says: two seconds for each move.
 	if least := 2 * len(drill); p.ScaleDownDelay < least && slices.Contains([]string{Superseded, SupersededApproved, RollbackEarly, ForwardAgain}, p.Course) {
 		plan.Refused = scenario.Refuse("scaleDownDelaySeconds", "%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Course, least)

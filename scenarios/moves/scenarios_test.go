@@ -195,10 +195,21 @@ func TestNotesSayWhatAScriptComesTo(t *testing.T) {
 	for script, want := range map[string]string{
 		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
 		"controller " + unread:                               "the nearest group",
+		"update, promote full, abort":                        "as the update is over; `update, until ",
 		"update, analysis fails":                             "no analysis runs then",
 	} {
 		if notes := predict(t, s, input(t, s, "v1.8.2", "script: ["+script+"]")).Notes; !strings.Contains(strings.Join(notes, "; "), want) {
 			t.Errorf("%s: %q", script, notes)
+		}
+	}
+}
+
+func TestABlueGreenRollbackThatIsStuckIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("blue-green")
+	for params, stuck := range map[string]bool{"course: rollback, rollbackWindow: 3": true, "course: rollback": false, "course: rollback-early": false} {
+		if notes := predict(t, s, input(t, s, "v1.8.2", params)).Notes; strings.Contains(strings.Join(notes, "; "), "is stuck") != stuck {
+			t.Errorf("%s: %q", params, notes)
 		}
 	}
 }

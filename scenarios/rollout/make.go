@@ -103,11 +103,11 @@ func (c *Course) send(word string) {
 		}
 	case Abort, PromoteFull, SkipStep, SkipAll:
 		if status.Stable == status.Current {
-			c.note("no update is under way then")
+			c.note("no update is under way then%s", c.overtaken())
 		}
 	case Pass, Fail:
 		if !c.Machine().Analysing() {
-			c.note("no analysis runs then")
+			c.note("no analysis runs then%s", c.overtaken())
 		}
 	case Unpin:
 		c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
@@ -118,6 +118,16 @@ func (c *Course) send(word string) {
 		}
 	}
 	c.do(rollouts.Do(cmp.Or(acts[word], rollouts.Act(word))))
+}
+
+// overtaken says how a move comes in time that an update has not waited for: one whose pauses
+// all end by themselves is over when the controller comes to rest.
+func (c *Course) overtaken() string {
+	first := slices.IndexFunc(c.steps, func(s subject.Step) bool { return s.SetWeight != nil })
+	if first < 0 || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
+		return ""
+	}
+	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
 }
 
 // acts are those that the model has other words for.
@@ -185,7 +195,7 @@ func (c *Course) version(role string) string {
 func (c *Course) lose(pods Pods) {
 	rs, ok := c.Machine().ReplicaSet(c.version(pods.Of))
 	if !ok || rs.Available == 0 {
-		c.note("there is no ready pod of a %s version then", pods.Of)
+		c.note("there is no ready pod of a %s version then%s", pods.Of, c.overtaken())
 		return
 	}
 	n := min(pods.Pods, rs.Available)

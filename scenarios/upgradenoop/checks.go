@@ -55,7 +55,13 @@ func cut(set *series.Set, in series.Interval) string {
 type loaded struct{ *key }
 
 func (c loaded) Predicted() string {
-	if n := len(c.Inventory.Problems); n > 0 {
+	n := len(c.Inventory.Problems)
+	for _, m := range c.Inventory.Members {
+		if m.Flawed {
+			n++
+		}
+	}
+	if n > 0 {
 		return fmt.Sprintf("all but %d", n)
 	}
 	return "everything"

@@ -35,6 +35,8 @@ type Member struct {
 	Scaled bool `json:"scaled,omitempty"`
 	// Doubt is why it cannot come to rest here, "" if it can.
 	Doubt string `json:"doubt,omitempty"`
+	// Flawed: no API server or no controller takes it, which Doubt explains.
+	Flawed bool `json:"flawed,omitempty"`
 	rollouts.Member
 }
 
@@ -48,7 +50,7 @@ func (p *Params) inventory(f *fleet.Fleet) *Inventory {
 		m := memberOf(ro)
 		by := f.Scaler(ro)
 		m.Scaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // others are not loaded
-		m.Doubt = doubt(ro)
+		m.Doubt, m.Flawed = doubt(ro), ro.Flaw != ""
 		p.fate(ro).befall(&m)
 		if frozen(ro) {
 			m.Updated, m.Paused = false, false

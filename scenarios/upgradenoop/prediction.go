@@ -99,7 +99,7 @@ func groupOf(version string) rollouts.Group {
 // notes begin with the answer: what is touched, and what is not known.
 func (k *key) notes() []string {
 	if len(k.untested()) == len(k.fates) {
-		return []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
+		return []string{"no Rollout can be tested: claims and guards say nothing of this fleet; `reckon check PATH --from OLD --to NEW` asks the model about Rollouts without their Services"}
 	}
 	var out []string
 	for i, l := range k.legs {
@@ -275,6 +275,9 @@ func (k *key) guards(limits map[string]float64) []judge.Guard {
 	out := []judge.Guard{
 		{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limits[GuardDisturbed], Expected: &disturbed, Window: started},
 		{ID: GuardLost, Sentence: lostSentence, Series: seriesLostSum, Limit: limits[GuardLost], Window: all},
+	}
+	if len(k.untested()) == len(k.fates) {
+		out[0].Expected = nil
 	}
 	if k.from == k.to && !k.Back {
 		out[1].Expected = &none
