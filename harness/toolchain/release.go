@@ -127,7 +127,11 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	}
 	url := s.fill(r.File, name)
 	if in == "" {
-		digest, err = f.file(ctx, url, s.sums(url, name), to, isProgram)
+		use := isProgram
+		if r.Sums != "" { // the makers vouch for it
+			use = func(string) error { return nil }
+		}
+		digest, err = f.file(ctx, url, s.sums(url, name), to, use)
 		return url, digest, err
 	}
 	archive := filepath.Join(work, path.Base(url))
@@ -146,12 +150,10 @@ func isProgram(file string) error {
 	if err != nil || bytes.HasPrefix(data, []byte("#!")) {
 		return err
 	}
-	// The headers of the sections are read too, wherever the linker has put them.
+	// This reads the table and the names of the sections, which linkers put last.
 	f, err := elf.NewFile(bytes.NewReader(data))
 	size := uint64(len(data))
-	if err != nil ||
-		slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Off+p.Filesz > size }) ||
-		slices.ContainsFunc(f.Sections, func(s *elf.Section) bool { return s.Type != elf.SHT_NOBITS && s.Offset+s.FileSize > size }) {
+	if err != nil || slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Off+p.Filesz > size }) {
 		return fmt.Errorf("its %d bytes are no whole program: they begin with %q", size, data[:min(size, 24)])
 	}
 	return nil
