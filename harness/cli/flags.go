@@ -75,9 +75,14 @@ func refuseEmptySubjects(cmd *cobra.Command, _ []string) (err error) {
 }
 
 // drillArg wants the one argument that says what is asked about.
-func drillArg(_ *cobra.Command, args []string) error {
+func drillArg(cmd *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
+		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // flags, and scenarios too
+			if cmd.Flags().Changed(kind) {
+				return fmt.Errorf("expected what happens to it: the scenario %s takes any script, and `reckon scenarios` lists others", kind)
+			}
+		}
 		return errors.New("expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is")
 	case 1:
 		return nil

@@ -432,7 +432,7 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 		}
 	}
 	if len(of) == 0 {
-		return nil, usage(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s", flag, component, version, p.Drill))
+		return nil, usage(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
 	}
 	return judgeAll(ctx, of)
 }
