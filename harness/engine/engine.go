@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -97,7 +98,7 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetitio
 	if err != nil {
 		return nil, err
 	}
-	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition, on: cluster.Offered(cell.Provider)}
+	r := &run{engine: e, cell: cell, parts: parts, scenario: s, params: params, dir: dir, repetition: repetition, seed: int64(rand.Uint32()), on: cluster.Offered(cell.Provider)}
 	r.site = r.newSite()
 	err = r.play(ctx)
 	e.clusters.over(context.WithoutCancel(ctx), cell, r.say)
@@ -175,6 +176,9 @@ type run struct {
 	params     any
 	dir        RunDir
 	repetition int
+	// seed is that of what proxies draw. Were it the same each time, repetitions would share
+	// their luck, and a model's tolerance, which is for one run in a thousand, would not hold.
+	seed int64
 
 	// on is what the cluster offers, and site where its components run.
 	on      cluster.Capabilities
@@ -342,7 +346,7 @@ func (r *run) invalidBeforeRecording(cause error) error {
 
 func (r *run) header() recording.Header {
 	h := recording.Header{
-		RunID: filepath.Base(string(r.dir)), Drill: r.cell.Drill, Cell: r.cell.Name, Repetition: r.repetition,
+		RunID: filepath.Base(string(r.dir)), Drill: r.cell.Drill, Cell: r.cell.Name, Repetition: r.repetition, Seed: r.seed,
 		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.Guards,
 		Gate:       map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
 		Components: r.parts.Components(r.cell), Base: r.base, Reckon: r.engine.Reckon,

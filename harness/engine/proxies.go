@@ -83,6 +83,7 @@ func (p *proxies) Connect(ctx context.Context, of stage.Fleet) error {
 	args := []string{
 		"fleet", "-client=" + fleetName, "-cohort=" + fleetName, "-proxies=" + strconv.Itoa(of.Proxies),
 		"-together=" + strconv.FormatBool(of.Together), "-close-on-goaway=" + strconv.FormatBool(of.CloseOnGoAway),
+		"-seed=" + strconv.FormatInt(p.run.seed, 10),
 	}
 	if of.Over > 0 {
 		args = append(args, "-over="+of.Over.String())

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"os"
 	"strings"
@@ -139,6 +140,28 @@ func TestProxiesFollowWhoIsReady(t *testing.T) {
 	g.awaits("none is with b", func() bool { return g.b.Open() == 0 })
 	if err := g.failure(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestProxiesDrawByTheSeedOfTheirRun(t *testing.T) {
+	t.Parallel()
+	chosen := func(seed int64) map[string]string {
+		g := newFleetRig(t)
+		g.run.seed = seed
+		g.fleet.setReady(g.at)
+		if err := g.Connect(t.Context(), stage.Fleet{Proxies: 20, Together: true}); err != nil {
+			t.Fatal(err)
+		}
+		g.census.mu.Lock()
+		out := maps.Clone(g.census.connected)
+		g.census.mu.Unlock()
+		if err := g.Disconnect(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	if first, again, other := chosen(1), chosen(1), chosen(2); !maps.Equal(first, again) || maps.Equal(first, other) {
+		t.Errorf("seed 1: %v\nagain: %v\nseed 2: %v", first, again, other)
 	}
 }
 
