@@ -124,7 +124,7 @@ func (c *Course) send(word string) {
 // all end by themselves is over when the controller comes to rest.
 func (c *Course) overtaken() string {
 	first := slices.IndexFunc(c.steps, func(s subject.Step) bool { return s.SetWeight != nil })
-	if first < 0 || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
+	if first < 0 || c.given.BlueGreen != nil || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
 		return ""
 	}
 	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
