@@ -25,6 +25,8 @@ const (
 	restart  = "testdata/restart"
 	// Of the 18 connections that begin in the first second, five follow an end before it.
 	between = "testdata/five-between-connections"
+	// The survivors ask their limit late and answer in bursts, out of order: 61 proxies in a second.
+	bursts = "testdata/answered-in-bursts"
 )
 
 // And on real pods, behind kube-proxy.
@@ -35,7 +37,7 @@ const (
 
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
-	doctored.Pass(t, eviction, atOnce, scaleOut, restart, between)
+	doctored.Pass(t, eviction, atOnce, scaleOut, restart, between, bursts)
 }
 
 // without leaves a proxy's events out from the first that is chosen on, up to its end.

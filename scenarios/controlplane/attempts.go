@@ -14,7 +14,7 @@ func (f Fleet) attempts(fleet *series.Fleet, replicas []presence, window series.
 	var out []mesh.Attempt
 	for i, r := range replicas {
 		for _, a := range f.attemptsTo(r.name, fleet.Attempts) {
-			a.Replica, a.At = i, a.At-window.From
+			a.Replica, a.At, a.Admitted = i, a.At-window.From, a.Admitted-window.From
 			out = append(out, a)
 		}
 	}
@@ -37,29 +37,65 @@ func (f Fleet) attemptsTo(name string, all []series.Attempt) []mesh.Attempt {
 			refused = append(refused, one)
 		}
 	}
-	f.limit(admitted)
-	mesh.InOrder(refused)
-	mesh.InOrder(admitted)
-	for i, a := range refused {
-		refused[i].Answer = mesh.Nearest(admitted, a.At).Answer
+	refusals := mesh.ByBegin(refused)
+	f.limit(admitted, refusals)
+	admissions := mesh.ByBegin(admitted)
+	for i := range refused {
+		a, like := &refused[i], admissions.Nearest(refused[i].At)
+		a.Held = min(like.Held, a.Refusal)
+		a.Refusal, a.Admitted, a.Answer = a.Refusal-a.Held, like.Admitted, like.Answer
 	}
 	for i, a := range admitted {
-		admitted[i].Refusal = mesh.Nearest(refused, a.At).Refusal
+		admitted[i].Refusal = max(0, refusals.Nearest(a.At).Refusal-a.Held)
 	}
 	return append(refused, admitted...)
 }
 
-// limit takes out of the answers what the request limit has made of them: a replica admits
-// one in each interval, in the order in which it accepts them.
-func (f Fleet) limit(admitted []mesh.Attempt) {
+// unheard is how late the proxies learn that a replica is Ready: as late as they heard a replica's
+// first word at that time, unless one of them has tried it sooner.
+func unheard(all []mesh.Attempt, replica int, ready time.Duration) time.Duration {
+	late := mesh.ByBegin(all).Nearest(ready).Accepted
+	for _, a := range all {
+		if a.Replica == replica {
+			late = min(late, max(0, a.At-ready))
+		}
+	}
+	return late
+}
+
+// limit parts the answers into what the request limit has made of them, which is taken out, and
+// the machine's times before and after it. A replica admits one stream in each interval. One that
+// is starved gets to them in any order, so the nth admission goes with the nth answer, whosever
+// that is. And it asks the limit late: as late as the answers allow, but no later than a refusal
+// came at that time, which waits for nothing but the machine.
+func (f Fleet) limit(admitted []mesh.Attempt, refusals mesh.Timeline) {
 	slices.SortStableFunc(admitted, func(a, b mesh.Attempt) int { return cmp.Compare(a.At+a.Accepted, b.At+b.Accepted) })
 	interval := time.Duration(float64(time.Second) / f.Limit())
+	answered, latest := answers(admitted, interval)
 	next := time.Duration(0)
 	for i := range admitted {
 		a := &admitted[i]
-		asked := a.At + a.Accepted
-		wait := min(max(0, next-asked), a.Answer, admission)
-		a.Answer -= wait
-		next = asked + wait + interval
+		accepted := a.At + a.Accepted
+		if like := refusals.Nearest(a.At); (like.At - a.At).Abs() < admission {
+			a.Held = max(0, min(like.Refusal, latest[i]-accepted))
+		}
+		asked := accepted + a.Held
+		a.Admitted = min(max(asked, next), asked+admission, answered[i])
+		a.Answer = answered[i] - a.Admitted
+		next = a.Admitted + interval
 	}
+}
+
+// answers are when the first, the second and so on came, and when the limit has admitted each at
+// the latest: before its answer, and an interval before the next.
+func answers(admitted []mesh.Attempt, interval time.Duration) (answered, latest []time.Duration) {
+	for _, a := range admitted {
+		answered = append(answered, a.At+a.Accepted+a.Answer)
+	}
+	slices.Sort(answered)
+	latest = slices.Clone(answered)
+	for i := len(latest) - 2; i >= 0; i-- {
+		latest[i] = min(latest[i], latest[i+1]-interval)
+	}
+	return answered, latest
 }

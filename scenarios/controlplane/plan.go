@@ -47,19 +47,23 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (mesh.Plan, err
 		Readings: mesh.Every(reading, window.To-window.From),
 	}
 	replicas := f.numbered(fleet, window)
-	for _, r := range replicas {
+	out.Attempts = f.attempts(fleet, replicas, window)
+	for i, r := range replicas {
 		if r.from <= window.From {
 			out.Replicas++
-		} else {
-			out.Events = append(out.Events, mesh.Ready(r.from-window.From)...)
+			continue
 		}
+		ready := mesh.Event{At: r.from - window.From, Kind: mesh.ReplicaReady}
+		if fleet.Service == nil { // else its rules say when
+			ready.Unheard = unheard(out.Attempts, i, ready.At)
+		}
+		out.Events = append(out.Events, ready)
 	}
 	for i, r := range replicas {
 		if r.to < window.To {
 			out.Events = append(out.Events, mesh.Leave(r.to-window.From, r.departure(fleet), i)...)
 		}
 	}
-	out.Attempts = f.attempts(fleet, replicas, window)
 	at := arrivals(fleet)
 	for _, t := range at {
 		if t <= window.From {

@@ -15,20 +15,59 @@ import (
 func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
-	window := series.Interval{From: s, To: 50 * s}
-	fleet := &series.Fleet{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: []series.Attempt{
-		{Replica: "a", From: 2 * s, Accepted: 2*s + 5*ms, To: 2*s + 10*ms, Admitted: true},
-		{Replica: "a", From: 2 * s, Accepted: 2*s + 5*ms, To: 2*s + 60*ms, Admitted: true},
-		{Replica: "a", From: 2 * s, Accepted: 2*s + 5*ms, To: 2*s + 8*ms},
-		{Replica: "b", From: 2 * s, Accepted: 2*s + 5*ms, To: 2*s + 80*ms, Admitted: true},
-		{Replica: "gone before", From: 0, Accepted: 5 * ms, To: 10 * ms, Admitted: true},
-	}}
-	f := DefaultFleet(2, 10)
-	got := f.attempts(fleet, f.numbered(fleet, window), window)
-	seen := func(replica int, answer, refusal time.Duration) mesh.Attempt {
-		return mesh.Attempt{Replica: replica, At: s, Accepted: 5 * ms, Answer: answer, Refusal: refusal}
+	// All begin at 2 s and are accepted 5 ms later, from when the other times count.
+	const accepted = 2*s + 5*ms
+	ended := func(replica string, after time.Duration, admitted bool) series.Attempt {
+		return series.Attempt{Replica: replica, From: 2 * s, Accepted: accepted, To: accepted + after, Admitted: admitted}
 	}
-	if diff := cmp.Diff([]mesh.Attempt{seen(0, 5*ms, 3*ms), seen(0, 5*ms, 3*ms), seen(0, 5*ms, 3*ms), seen(1, 75*ms, 0)}, got); diff != "" {
-		t.Error(diff)
+	window := series.Interval{From: s, To: 50 * s}
+	seen := func(replica int, held, refusal, admitted, answer time.Duration) mesh.Attempt {
+		return mesh.Attempt{Replica: replica, At: s, Accepted: 5 * ms, Held: held, Refusal: refusal, Admitted: accepted - window.From + admitted, Answer: answer}
+	}
+	for name, c := range map[string]struct {
+		attempts []series.Attempt
+		want     []mesh.Attempt
+	}{
+		"the second of two waits": {
+			[]series.Attempt{ended("a", 5*ms, true), ended("a", 55*ms, true), ended("b", 75*ms, true), ended("gone before", 5*ms, true)},
+			[]mesh.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms), seen(1, 0, 0, 0, 75*ms)},
+		},
+		"whichever that is": {
+			[]series.Attempt{ended("a", 55*ms, true), ended("a", 5*ms, true)},
+			[]mesh.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms)},
+		},
+		"the limit is asked as late as a refusal comes": {
+			[]series.Attempt{ended("a", 400*ms, true), ended("a", 450*ms, true), ended("a", 300*ms, false)},
+			[]mesh.Attempt{seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 350*ms, 100*ms)},
+		},
+		"but before the answer": {
+			[]series.Attempt{ended("a", 100*ms, true), ended("a", 300*ms, false)},
+			[]mesh.Attempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
+		},
+	} {
+		fleet := &series.Fleet{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: c.attempts}
+		f := DefaultFleet(2, 10)
+		if diff := cmp.Diff(c.want, f.attempts(fleet, f.numbered(fleet, window), window)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+func TestProxiesHearOfAReplicaAsLateAsOfAnything(t *testing.T) {
+	t.Parallel()
+	const ms = time.Millisecond
+	starved := mesh.Attempt{Replica: 0, At: s, Accepted: 300 * ms}
+	for name, c := range map[string]struct {
+		attempts []mesh.Attempt
+		want     time.Duration
+	}{
+		"a starved machine":            {[]mesh.Attempt{starved, {Replica: 1, At: 2 * s}}, 300 * ms},
+		"one of them tries it sooner":  {[]mesh.Attempt{starved, {Replica: 1, At: s + 100*ms}}, 100 * ms},
+		"nobody tries it for a second": {[]mesh.Attempt{{At: s, Accepted: ms}, {Replica: 1, At: 2 * s}}, ms},
+		"no attempt was recorded":      {nil, 0},
+	} {
+		if got := unheard(c.attempts, 1, s); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
 	}
 }

@@ -91,7 +91,7 @@ func (r *replay) play(set *series.Set) error {
 func (r *replay) off(why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {
-		longest = max(longest, a.Accepted+max(a.Answer, a.Refusal))
+		longest = max(longest, a.Takes())
 	}
 	if longest <= slow {
 		return judge.Broken, why

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -12,49 +13,75 @@ import (
 type Attempt struct {
 	Replica int
 	At      time.Duration
-	// Accepted is when the connection was, since At: its age runs from there, and the
-	// request limit is asked.
+	// Accepted is when the connection was, since At: its age runs from there.
 	Accepted time.Duration
-	// Answer is what the first answer takes once the limit has admitted the stream, and
-	// Refusal what it takes the proxy to know that it has not.
-	Answer, Refusal time.Duration
+	// Held is how long the replica takes from then until it asks its request limit. What the
+	// limit would have admitted meanwhile is lost: it saves up one admission, and no more.
+	Held time.Duration
+	// Refusal is what it takes the proxy to know that the limit has not admitted the stream.
+	Refusal time.Duration
+	// Answer is what the first answer takes where it has, at the time Admitted. A starved
+	// replica answers in bursts, all that it has admitted since the last one.
+	Admitted, Answer time.Duration
 }
 
-// seen are the plan's attempts to each of so many replicas, in order of time.
-func (p Plan) seen(replicas int) [][]Attempt {
-	out := make([][]Attempt, replicas)
-	for _, a := range p.Attempts {
-		out[a.Replica] = append(out[a.Replica], a)
+// Takes is how long all of it takes at most, for the machine's sake.
+func (a Attempt) Takes() time.Duration { return a.Accepted + a.Held + max(a.Answer, a.Refusal) }
+
+// A Timeline has attempts in the order of one of their times.
+type Timeline struct {
+	all  []Attempt
+	time func(*Attempt) time.Duration
+}
+
+// ByBegin orders a copy of attempts by when they began.
+func ByBegin(all []Attempt) Timeline {
+	return timeline(all, func(a *Attempt) time.Duration { return a.At })
+}
+
+func byAdmission(all []Attempt) Timeline {
+	return timeline(all, func(a *Attempt) time.Duration { return a.Admitted })
+}
+
+func timeline(all []Attempt, of func(*Attempt) time.Duration) Timeline {
+	return Timeline{slices.SortedStableFunc(slices.Values(all), func(a, b Attempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
+}
+
+// Nearest is the attempt that is nearest to a time; a zero one of none.
+func (l Timeline) Nearest(at time.Duration) Attempt {
+	i := sort.Search(len(l.all), func(i int) bool { return l.time(&l.all[i]) >= at })
+	switch {
+	case len(l.all) == 0:
+		return Attempt{}
+	case i == len(l.all) || i > 0 && at-l.time(&l.all[i-1]) < l.time(&l.all[i])-at:
+		i--
 	}
-	for _, to := range out {
-		InOrder(to)
+	return l.all[i]
+}
+
+// seen are the attempts to one replica.
+type seen struct{ begun, admitted Timeline }
+
+// seen are the plan's attempts to each of so many replicas.
+func (p Plan) seen(replicas int) []seen {
+	to := make([][]Attempt, replicas)
+	for _, a := range p.Attempts {
+		to[a.Replica] = append(to[a.Replica], a)
+	}
+	out := make([]seen, replicas)
+	for r, all := range to {
+		out[r] = seen{ByBegin(all), byAdmission(all)}
 	}
 	return out
-}
-
-// InOrder sorts attempts by when they began.
-func InOrder(all []Attempt) {
-	slices.SortStableFunc(all, func(a, b Attempt) int { return cmp.Compare(a.At, b.At) })
 }
 
 func (p Plan) validateAttempts() error {
 	_, replicas := p.total()
 	for _, a := range p.Attempts {
-		if a.Replica < 0 || a.Replica >= replicas || min(a.Accepted, a.Answer, a.Refusal) < 0 {
-			return fmt.Errorf("an attempt to replica %d of %d is accepted after %v, admitted after another %v or refused after %v: must not be before it began", a.Replica, replicas, a.Accepted, a.Answer, a.Refusal)
+		if a.Replica < 0 || a.Replica >= replicas || min(a.Accepted, a.Held, a.Answer, a.Refusal) < 0 {
+			return fmt.Errorf("an attempt to replica %d of %d is accepted after %v, held for %v, admitted after another %v or refused after %v: must not be before it began",
+				a.Replica, replicas, a.Accepted, a.Held, a.Answer, a.Refusal)
 		}
 	}
 	return nil
-}
-
-// Nearest is that of attempts in order which began nearest to a time; a zero one of none.
-func Nearest(inOrder []Attempt, at time.Duration) Attempt {
-	i, _ := slices.BinarySearchFunc(inOrder, at, func(a Attempt, at time.Duration) int { return cmp.Compare(a.At, at) })
-	switch {
-	case len(inOrder) == 0:
-		return Attempt{}
-	case i == len(inOrder) || i > 0 && at-inOrder[i-1].At < inOrder[i].At-at:
-		i--
-	}
-	return inOrder[i]
 }

@@ -49,7 +49,8 @@ type Plan struct {
 	// chooses among the replicas that are Ready.
 	Rules []Rules
 	// Attempts were seen, in any order. One that the model makes takes as long as that of
-	// them to the same replica that began nearest to it; without any, no time.
+	// them to the same replica that began nearest to it, and its answer as that of the one that
+	// was admitted nearest to it; without any, no time.
 	Attempts []Attempt
 }
 
@@ -60,6 +61,8 @@ type Event struct {
 	Replica     int // that leaves
 	How         Departure
 	Connections int // that arrive
+	// Unheard is for how long no connection knows yet of a replica that has become Ready.
+	Unheard time.Duration
 }
 
 // An EventKind says what an Event does.

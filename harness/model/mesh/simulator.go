@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -38,8 +39,9 @@ type Simulator struct {
 	// Of each replica.
 	count []int32
 	token []float64 // when it may next admit
+	heard []float64 // since when connections know that it is Ready
 	gone  []departed
-	seen  [][]Attempt
+	seen  []seen
 
 	ready      []int32   // replicas
 	led        []int32   // replicas that rules lead to
@@ -86,7 +88,7 @@ func NewSimulator(plan Plan) (*Simulator, error) {
 		limit: plan.Final().EvenBelow(), settled: plan.Settled(),
 		state: make([]state, connections), where: make([]int32, connections), stamp: make([]uint32, connections),
 		attempt: make([]uint8, connections), like: make([]Attempt, connections), ends: make([]float64, connections), starts: make([]float64, connections), orphaned: make([]float64, connections),
-		count: make([]int32, replicas), token: make([]float64, replicas), gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
+		count: make([]int32, replicas), token: make([]float64, replicas), heard: make([]float64, replicas), gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
 		queue: queue{make([]entry, 0, 2*connections)},
 	}
 	s.seen = plan.seen(replicas)
@@ -203,6 +205,7 @@ func (s *Simulator) choose() int32 {
 func (s *Simulator) happen(e Event, t float64) {
 	switch e.Kind {
 	case ReplicaReady:
+		s.heard[s.known] = t + e.Unheard.Seconds()
 		s.admitReplica()
 	case ConnectionsArrive:
 		for range e.Connections {
@@ -334,14 +337,17 @@ func (s *Simulator) next(i int32, t float64, path *Path) float64 {
 
 // try chooses a replica and asks it, which may take time.
 func (s *Simulator) try(i int32, t float64, path *Path) float64 {
-	if len(s.choices()) == 0 {
+	heard := func(r int32) bool { return s.heard[r] <= t }
+	if !slices.ContainsFunc(s.choices(), heard) {
 		return s.backOff(i, t)
 	}
-	s.where[i] = s.choose()
-	s.like[i] = Nearest(s.seen[s.where[i]], time.Duration(t*float64(time.Second)))
-	if accepted := s.like[i].Accepted; accepted > 0 {
+	for s.where[i] = s.choose(); !heard(s.where[i]); {
+		s.where[i] = s.choose()
+	}
+	s.like[i] = s.seen[s.where[i]].begun.Nearest(time.Duration(t * float64(time.Second)))
+	if asked := s.like[i].Accepted + s.like[i].Held; asked > 0 {
 		s.state[i] = asks
-		return t + accepted.Seconds()
+		return t + asked.Seconds()
 	}
 	return s.ask(i, t, path)
 }
@@ -366,7 +372,7 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 		}
 		s.token[r] = start + s.interval
 	}
-	start += s.like[i].Answer.Seconds()
+	start += s.seen[r].admitted.Nearest(time.Duration(start * float64(time.Second))).Answer.Seconds()
 	s.starts[i] = start
 	if gone.refuses(start) { // cut while it waits
 		return s.fail(i, gone.cut)
@@ -375,7 +381,7 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 	// stream.
 	s.ends[i] = never
 	if !s.life.endless {
-		s.ends[i] = t + s.life.life(s.uniform())
+		s.ends[i] = t - s.like[i].Held.Seconds() + s.life.life(s.uniform())
 	}
 	if start > t {
 		s.state[i] = admitted
