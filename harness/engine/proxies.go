@@ -222,6 +222,8 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *witness) (*w
 	defer f.mu.Unlock()
 	f.process, err = f.host.Supervisor().Start(ctx, process.Spec{
 		Name: "proxies", Path: f.binary, Args: args, LogPath: filepath.Join(f.host.LogDir(), "proxies.log"), Stdin: stdin, Stdout: stdout,
+		// Real ones have processors of their own. Six istiods that start on two cores starve these.
+		Urgent: true,
 	})
 	if err != nil {
 		return nil, errors.Join(err, orders.Close(), lines.Close())

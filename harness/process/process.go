@@ -88,7 +88,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 		cmd.Stdout = spec.Stdout
 	}
 	cmd.ExtraFiles = spec.Files
-	cmd.SysProcAttr = attributes(spec.Detached)
+	cmd.SysProcAttr = attributes(spec)
 	mark := s.opts.Mark
 	mark.Name = spec.Name
 	cmd.Env = append(append(append([]string{}, s.opts.BaseEnv...), spec.Env...), mark.env()...)
@@ -103,6 +103,9 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 		}
 		sink.abandon()
 		return nil, err
+	}
+	if spec.Urgent {
+		prefer(cmd.Process.Pid)
 	}
 	p := &Process{spec: spec, cmd: cmd, log: sink, sup: s, started: s.opts.Clock.Now(), done: make(chan struct{})}
 	sink.started()

@@ -33,6 +33,8 @@ type Spec struct {
 	// Detached children survive this program: own session, no parent death
 	// signal.
 	Detached bool
+	// Urgent children keep time, and so are to have the processor before the others.
+	Urgent bool
 	// OnLine, if set, is called with every line of the child's log, in order,
 	// from one goroutine. A call that blocks in the end blocks the child.
 	// A detached child cannot be teed: it would lose its standard output with us.

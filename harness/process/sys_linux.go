@@ -17,12 +17,17 @@ import (
 const supported = true
 
 // attributes are what ties a child to us or sets it free.
-func attributes(detached bool) *syscall.SysProcAttr {
-	if detached {
+func attributes(spec Spec) *syscall.SysProcAttr {
+	if spec.Detached {
 		return &syscall.SysProcAttr{Setsid: true}
 	}
-	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	// A session has a share of the processor of its own, as large as that of all of ours, unless
+	// a cgroup says otherwise (sched(7), "The autogroup feature"). Anybody may have one.
+	return &syscall.SysProcAttr{Setsid: spec.Urgent, Setpgid: !spec.Urgent, Pdeathsig: syscall.SIGKILL}
 }
+
+// prefer lets all threads of a child go before others in its cgroup, where we are allowed to.
+func prefer(pid int) { _ = syscall.Setpriority(syscall.PRIO_PGRP, pid, -10) }
 
 // awaitExit returns when the child is dead, without reaping it.
 func awaitExit(pid int) {

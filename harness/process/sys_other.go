@@ -9,7 +9,9 @@ import (
 
 const supported = false
 
-func attributes(bool) *syscall.SysProcAttr { return nil }
+func attributes(Spec) *syscall.SysProcAttr { return nil }
+
+func prefer(int) {}
 
 func awaitExit(int) {}
 

@@ -124,7 +124,7 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/calm untouched"},
 		},
 		"nothing tested": {
-			[]string{lost}, "no Rollout can be tested: claims and guards say nothing of this fleet; `reckon check PATH --from OLD --to NEW` asks the model about Rollouts without their Services",
+			[]string{lost}, "no Rollout can be tested: claims and guards say nothing of this fleet",
 			[]string{"Touched by v1.9.2: not known", "Not tested: 1 of 1 Rollouts", "drill/lost: it refers to Service drill/gone"},
 			[]string{"drill/lost not tested"},
 		},

@@ -99,7 +99,11 @@ func groupOf(version string) rollouts.Group {
 // notes begin with the answer: what is touched, and what is not known.
 func (k *key) notes() []string {
 	if len(k.untested()) == len(k.fates) {
-		return []string{"no Rollout can be tested: claims and guards say nothing of this fleet; `reckon check PATH --from OLD --to NEW` asks the model about Rollouts without their Services"}
+		out := []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
+		if slices.ContainsFunc(k.fates, func(c course) bool { return !c.Flawed }) {
+			out = append(out, "`reckon check PATH --from OLD --to NEW` asks the model about Rollouts without what they refer to")
+		}
+		return out
 	}
 	var out []string
 	for i, l := range k.legs {

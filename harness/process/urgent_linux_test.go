@@ -1,0 +1,23 @@
+package process
+
+import (
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestOnlyAnUrgentChildHasASessionOfItsOwn(t *testing.T) {
+	for _, urgent := range []bool{false, true} {
+		spec := roleSpec(t, "sleep")
+		spec.Urgent = urgent
+		pid := mustStart(t, newTestSupervisor(t, Options{}), spec).identity.PID
+		session, err := unix.Getsid(pid)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// Either leads its group, by which it is ended.
+		if group, err := unix.Getpgid(pid); err != nil || group != pid || (session == pid) != urgent {
+			t.Errorf("urgent %t: process %d is in group %d of session %d, %v", urgent, pid, group, session, err)
+		}
+	}
+}
