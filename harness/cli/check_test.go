@@ -63,7 +63,7 @@ func TestCheck(t *testing.T) {
 		"bad --baseline " + known:       {cli.ExitPass, "0 unsafe; 1 finding accepted"},
 		"good bad --version v1.9.2":     {cli.ExitFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
 		"bad --from v1.8.3 --to v1.9.2": {cli.ExitPass, "0 new and 0 gone since v1.8.3"},
-		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {cli.ExitFail, "2 disturbed by the upgrade"},
+		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {cli.ExitFail, "2 disturbed by v1.9.2"},
 		"none":                  {cli.ExitUsage, "the fleet has no Rollout"},
 		"gone":                  {cli.ExitUsage, "no such file"},
 		"bad --baseline " + bad: {cli.ExitUsage, "expected what reckon check -o json="},

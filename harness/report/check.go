@@ -227,7 +227,7 @@ func checked(r *findings.Report) string {
 	if c := r.Change; c != nil {
 		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Come), len(c.Gone), c.From)
 		if n := c.Disturbed(); n > 0 {
-			text += fmt.Sprintf("; %d disturbed by the upgrade", n)
+			text += fmt.Sprintf("; %d disturbed by %s", n, c.To)
 		}
 	}
 	return text
