@@ -50,7 +50,7 @@ every release is compared, from the good one on.
 	cmd.Flags().StringVar(&f.component, "component", "", "component whose versions these are (default: the one that the drill is about)")
 	baselinesFlag(cmd, &f.baselines, "search the versions that this directory has recordings of, and run nothing")
 	resultsFlag(cmd, &f.results)
-	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+	parallelFlag(cmd, &f.Parallel)
 	outputs(cmd, &f.output, "text", "json")
 	return cmd
 }

@@ -97,7 +97,7 @@ controller version predicts.
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitRefused, ExitCleanup),
 		Example:       examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
-		Version: ownVersion(), PersistentPreRunE: refuseEmptySubjects,
+		Version: ownVersion(), PersistentPreRunE: a.checkSubjects,
 	})
 	root.SetFlagErrorFunc(unknownFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "no progress on standard error")

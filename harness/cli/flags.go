@@ -65,9 +65,17 @@ var subjects = map[string]string{
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
 }
 
-func refuseEmptySubjects(cmd *cobra.Command, _ []string) (err error) {
+// emptyAsBefore are those of them that the first release took as not given, which scripts may rely on.
+var emptyAsBefore = []string{"gate --drill", "gate --fleet", "run --plan", "cluster up --kubernetes"}
+
+func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if what, ok := subjects[f.Name]; ok && f.Value.String() == "" {
+		what, ok := subjects[f.Name]
+		switch {
+		case !ok || f.Value.String() != "":
+		case slices.ContainsFunc(emptyAsBefore, func(use string) bool { return strings.HasSuffix(cmd.CommandPath()+" --"+f.Name, use) }):
+			complaint(a.Err, fmt.Sprintf("--%s is empty, and counts as not given", f.Name))
+		default:
 			err = fmt.Errorf("--%s: %s is missing", f.Name, what)
 		}
 	})

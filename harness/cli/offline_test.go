@@ -92,9 +92,8 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"a bad version":              {[]string{"plan", "default", "--version", "argo-rollouts=1.8.2"}, 2, `reckon: --version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
 		"kubernetes by two flags":    {[]string{"predict", "default", "--kubernetes", "v1.34.2", "--version", "kubernetes=v1.34.2"}, 2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
 		"a Rollout, and no scenario": {[]string{"predict", "--rollout", "web.yaml"}, 2, "reckon: expected what happens to it: the scenario rollout takes any script"},
-		"an empty fleet":             {[]string{"plan", "gate", "argo-rollouts", "v1.8.3", "v1.9.2", "--fleet", ""}, 2, `reckon: --fleet: the path is missing`},
+		"an upgrade by --version":    {[]string{"predict", "upgrade-noop", "--version", "argo-rollouts=v1.9.2"}, 2, `reckon: --version argo-rollouts=v1.9.2: no component "argo-rollouts"; there are kubernetes, kube-controller-manager; the versions of an upgrade are set with --set from=OLD --set to=NEW`},
 		"an empty Rollout":           {[]string{"predict", "rollback-window", "--rollout="}, 2, `reckon: --rollout: the manifest is missing`},
-		"an empty hash":              {[]string{"run", "default", "--plan="}, 2, `reckon: --plan: the hash is missing`},
 		"no version of kubernetes":   {[]string{"run", "default", "--kubernetes="}, 2, `reckon: --kubernetes: the version is missing`},
 		"a forbidden skew":           {[]string{"run", "default", "--version", "kube-controller-manager=v1.32.3"}, 2, `reckon: --version kube-controller-manager=v1.32.3: kube-controller-manager v1.32.3 cannot run against the kube-apiserver of kubernetes v1.34.3: the version skew policy of Kubernetes allows v1.34 and v1.33`},
 		"a bad provider":             {[]string{"plan", "default", "--provider", "minikube"}, 2, `reckon: --provider: unknown provider "minikube"`},
@@ -146,6 +145,22 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 				t.Errorf("stderr\n got %swant %s", stderr, c.want)
 			}
 		})
+	}
+}
+
+func TestEmptyFlagsOfTheFirstReleaseAreStillTaken(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ args, flag string }{
+		{"plan gate argo-rollouts v1.8.3 v1.9.2", "--fleet"},
+		{"plan gate argo-rollouts v1.8.3 v1.9.2", "--drill"},
+		{"run no-such-drill", "--plan"},
+		{"cluster up --provider kimd", "--kubernetes"},
+	} {
+		wantCode, wantOut, wantErr := inProcess(t, strings.Fields(c.args)...)
+		wantErr = "reckon: " + c.flag + " is empty, and counts as not given\n" + wantErr
+		if code, stdout, stderr := inProcess(t, append(strings.Fields(c.args), c.flag, "")...); code != wantCode || stdout != wantOut || stderr != wantErr {
+			t.Errorf("%s %s: code %d, want %d\n%s%s", c.args, c.flag, code, wantCode, stdout, stderr)
+		}
 	}
 }
 

@@ -393,6 +393,9 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 	for _, kv := range o.Versions {
 		component, version, ok := strings.Cut(kv, "=")
 		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY", components); err != nil {
+			if ok && toolchain.ByName(component).Name != "" && slices.Contains(params, "from") {
+				err = fmt.Errorf("%w; the versions of an upgrade are set with --set from=OLD --set to=NEW", err)
+			}
 			return w, err
 		}
 		if err := w.addVersion(component, version, "--version "+kv); err != nil {
