@@ -104,6 +104,9 @@ func invalid(spec *v1alpha1.RolloutSpec) string {
 	return ""
 }
 
+// StepKinds are the fields of a canary step, as a message lists them.
+const StepKinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
+
 func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 	switch {
 	case canary.CanaryService != "" && canary.CanaryService == canary.StableService:
@@ -119,7 +122,7 @@ func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 	}
 	for i, step := range canary.Steps {
 		if step == (v1alpha1.CanaryStep{}) { // the API server drops a field that is misspelt
-			return fmt.Sprintf(".steps[%d] has none of setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin", i)
+			return fmt.Sprintf(".steps[%d] has none of %s", i, StepKinds)
 		}
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > most) {
 			return fmt.Sprintf(".steps[%d].setWeight is %d, expected 0 to %d", i, *w, most)

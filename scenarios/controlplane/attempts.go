@@ -51,18 +51,6 @@ func (f Fleet) attemptsTo(name string, all []series.Attempt) []mesh.Attempt {
 	return append(refused, admitted...)
 }
 
-// unheard is how late the proxies learn that a replica is Ready: as late as they heard a replica's
-// first word at that time, unless one of them has tried it sooner.
-func unheard(all []mesh.Attempt, replica int, ready time.Duration) time.Duration {
-	late := mesh.ByBegin(all).Nearest(ready).Accepted
-	for _, a := range all {
-		if a.Replica == replica {
-			late = min(late, max(0, a.At-ready))
-		}
-	}
-	return late
-}
-
 // limit parts the answers into what the request limit has made of them, which is taken out, and
 // the machine's times before and after it. A replica admits one stream in each interval. One that
 // is starved gets to them in any order, so the nth admission goes with the nth answer, whosever

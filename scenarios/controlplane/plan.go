@@ -48,6 +48,7 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (mesh.Plan, err
 	}
 	replicas := f.numbered(fleet, window)
 	out.Attempts = f.attempts(fleet, replicas, window)
+	begun := mesh.ByBegin(out.Attempts)
 	for i, r := range replicas {
 		if r.from <= window.From {
 			out.Replicas++
@@ -55,7 +56,7 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (mesh.Plan, err
 		}
 		ready := mesh.Event{At: r.from - window.From, Kind: mesh.ReplicaReady}
 		if fleet.Service == nil { // else its rules say when
-			ready.Unheard = unheard(out.Attempts, i, ready.At)
+			ready.Unheard = begun.Unheard(i, ready.At)
 		}
 		out.Events = append(out.Events, ready)
 	}

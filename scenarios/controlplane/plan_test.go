@@ -66,7 +66,7 @@ func TestProxiesHearOfAReplicaAsLateAsOfAnything(t *testing.T) {
 		"nobody tries it for a second": {[]mesh.Attempt{{At: s, Accepted: ms}, {Replica: 1, At: 2 * s}}, ms},
 		"no attempt was recorded":      {nil, 0},
 	} {
-		if got := unheard(c.attempts, 1, s); got != c.want {
+		if got := mesh.ByBegin(c.attempts).Unheard(1, s); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

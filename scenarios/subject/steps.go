@@ -11,6 +11,7 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
+	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 )
@@ -80,9 +81,7 @@ type plain Step
 func (Step) Shape() any { return plain{} }
 
 // stepForms are the ways to write a step.
-const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + stepKinds
-
-const stepKinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
+const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + fleet.StepKinds
 
 // UnmarshalJSON reads the Rollout's own form and two short ones: a number is a
 // weight, "pause" a pause of one second.
@@ -110,7 +109,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("bad canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
 	}
 	if Step(out).count() != 1 {
-		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, stepKinds)
+		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, fleet.StepKinds)
 	}
 	*s = Step(out)
 	return nil

@@ -61,7 +61,7 @@ func (k *key) unread() [][]string {
 // cause.
 func (k *key) touchedBy(i int, l leg) []judge.Table {
 	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.touched(i)), len(k.fates), predicted(k.fates, i))}
-	if len(k.untested()) == len(k.fates) {
+	if k.tested() == 0 {
 		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
 	}
 	causes := judge.Table{Title: "What to do", Head: []string{"becomes", "why", "to avoid or schedule it"}}

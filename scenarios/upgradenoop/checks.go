@@ -99,7 +99,7 @@ func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 type still struct{ *key }
 
 func (c still) Predicted() string {
-	return fmt.Sprintf("%d of %d", len(c.fates)-len(c.untested()), len(c.fates))
+	return fmt.Sprintf("%d of %d", c.tested(), len(c.fates))
 }
 func (still) Series() []string { return []string{seriesPhase} }
 

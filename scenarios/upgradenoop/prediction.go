@@ -98,7 +98,7 @@ func groupOf(version string) rollouts.Group {
 
 // notes begin with the answer: what is touched, and what is not known.
 func (k *key) notes() []string {
-	if len(k.untested()) == len(k.fates) {
+	if k.tested() == 0 {
 		out := []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
 		if slices.ContainsFunc(k.fates, func(c course) bool { return !c.Flawed }) {
 			out = append(out, "`reckon check PATH --from OLD --to NEW` asks the model about Rollouts without what they refer to")
@@ -151,6 +151,9 @@ func (c course) doubtful() bool { return c.Doubt != "" }
 func (k *key) untested() []course {
 	return slices.DeleteFunc(slices.Clone(k.fates), func(c course) bool { return !c.doubtful() })
 }
+
+// tested is how many others there are.
+func (k *key) tested() int { return len(k.fates) - len(k.untested()) }
 
 // touched are those that a leg does something to.
 func (k *key) touched(leg int) []course {
@@ -280,7 +283,7 @@ func (k *key) guards(limits map[string]float64) []judge.Guard {
 		{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limits[GuardDisturbed], Expected: &disturbed, Window: started},
 		{ID: GuardLost, Sentence: lostSentence, Series: seriesLostSum, Limit: limits[GuardLost], Window: all},
 	}
-	if len(k.untested()) == len(k.fates) {
+	if k.tested() == 0 {
 		out[0].Expected = nil
 	}
 	if k.from == k.to && !k.Back {

@@ -46,7 +46,7 @@ func (k *key) butDegraded() string {
 type reapplied struct{ *key }
 
 func (c reapplied) Predicted() string {
-	n, tested := 0, len(c.fates)-len(c.untested())
+	n, tested := 0, c.tested()
 	for _, m := range c.fates {
 		if m.again.Why != "" && !m.doubtful() {
 			n++

@@ -59,6 +59,18 @@ func (l Timeline) Nearest(at time.Duration) Attempt {
 	return l.all[i]
 }
 
+// Unheard is how late the proxies learn that a replica is Ready: as late as they heard a replica's
+// first word at that time, unless one of them has tried it sooner.
+func (l Timeline) Unheard(replica int, ready time.Duration) time.Duration {
+	late := l.Nearest(ready).Accepted
+	for _, a := range l.all {
+		if a.Replica == replica {
+			late = min(late, max(0, a.At-ready))
+		}
+	}
+	return late
+}
+
 // seen are the attempts to one replica.
 type seen struct{ begun, admitted Timeline }
 
