@@ -61,7 +61,7 @@ func asked(h recording.Header) (scenario.Scenario, scenario.Input, error) {
 	if err != nil {
 		return nil, scenario.Input{}, err
 	}
-	if err := scenario.CheckBounds(params); err != nil {
+	if err := scenario.CheckRecorded(params); err != nil {
 		return nil, scenario.Input{}, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
 	on, err := cluster.Recorded(h.Cluster.Provider, h.Cluster.Offers)

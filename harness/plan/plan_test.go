@@ -288,8 +288,8 @@ func TestBadWishesAreRefused(t *testing.T) {
 func TestAValueThatDoesNotFitIsBlamedOnItsSource(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ body, want string }{
-		"params":     {"    params:\n      ramp: 1ms\n", `d.yaml:8: spec.scenarios[0].params.ramp: expected 200ms, which a controller on a busy machine still follows, to 1h, got 1ms`},
-		"the matrix": {"    params: {ramp: 1s}\n    matrix:\n      ramp:\n      - 1s\n      - 1ms\n", `d.yaml:11: spec.scenarios[0].matrix.ramp[1]: expected 200ms, which a controller on a busy machine still follows, to 1h, got 1ms`},
+		"params":     {"    params:\n      ramp: 1ms\n", `d.yaml:8: spec.scenarios[0].params.ramp: 1ms is too short, expected 200ms to 1h`},
+		"the matrix": {"    params: {ramp: 1s}\n    matrix:\n      ramp:\n      - 1s\n      - 1ms\n", `d.yaml:11: spec.scenarios[0].matrix.ramp[1]: 1ms is too short, expected 200ms to 1h`},
 		"a step of the matrix": {"    matrix:\n      steps:\n      - [5]\n      - - 5\n        - pause 1500ms\n",
 			`d.yaml:11: spec.scenarios[0].matrix.steps[1][1].pause.duration: 1.5s is no whole number of seconds, which is what Rollouts counts in`},
 		"the nearest part of the file, when a default does not fit": {"    params: {minPodsPerReplicaSet: 1}\n    matrix: {replicas: [1], oldReplicaSet: [running]}\n",

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"reckon.dev/reckon/harness/nearest"
@@ -92,9 +93,18 @@ func With(params any, name string, value []byte) (any, error) {
 }
 
 // CheckBounds holds every field against its min, max and enum tags.
-func CheckBounds(params any) error {
+func CheckBounds(params any) error { return checkFields(params, true) }
+
+// CheckRecorded is CheckBounds but for durations. They have passed already, and what was
+// once allowed and is too short to tell anything is for the claims to say.
+func CheckRecorded(params any) error { return checkFields(params, false) }
+
+func checkFields(params any, durations bool) error {
 	value := reflect.Indirect(reflect.ValueOf(params))
 	for _, f := range fields(value.Type()) {
+		if isDuration(f.Type) && !durations {
+			continue
+		}
 		if err := checkField(f, value.FieldByIndex(f.Index)); err != nil {
 			return err
 		}
@@ -117,12 +127,16 @@ func Refuse(field, format string, args ...any) error {
 
 func checkField(f reflect.StructField, v reflect.Value) error {
 	name := fieldName(f)
-	if v.CanInt() && f.Type != reflect.TypeFor[Duration]() {
-		if low, ok := intTag(f, "min"); ok && v.Int() < low {
-			return Refuse(name, "%d is too small, expected %s", v.Int(), bounds(f))
+	small, large := "small", "large"
+	if isDuration(f.Type) {
+		small, large = "short", "long"
+	}
+	if v.CanInt() {
+		if low, ok := limit(f, "min"); ok && v.Int() < low {
+			return Refuse(name, "%v is too %s, expected %s", v, small, bounds(f))
 		}
-		if high, ok := intTag(f, "max"); ok && v.Int() > high {
-			return Refuse(name, "%d is too large, expected %s", v.Int(), bounds(f))
+		if high, ok := limit(f, "max"); ok && v.Int() > high {
+			return Refuse(name, "%v is too %s, expected %s", v, large, bounds(f))
 		}
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
@@ -146,23 +160,28 @@ func fieldName(f reflect.StructField) string {
 	return name
 }
 
-func intTag(f reflect.StructField, key string) (int64, bool) {
+func isDuration(t reflect.Type) bool { return t == reflect.TypeFor[Duration]() }
+
+// limit reads the tag min or max, that of a duration in nanoseconds.
+func limit(f reflect.StructField, key string) (int64, bool) {
+	if isDuration(f.Type) {
+		d, err := time.ParseDuration(f.Tag.Get(key))
+		return int64(d), err == nil
+	}
 	n, err := strconv.ParseInt(f.Tag.Get(key), 10, 64)
 	return n, err == nil
 }
 
 func bounds(f reflect.StructField) string {
-	low, hasLow := intTag(f, "min")
-	high, hasHigh := intTag(f, "max")
-	switch enum := f.Tag.Get("enum"); {
+	switch low, high, enum := f.Tag.Get("min"), f.Tag.Get("max"), f.Tag.Get("enum"); {
 	case enum != "":
 		return strings.ReplaceAll(enum, ",", " | ")
-	case hasLow && hasHigh:
-		return fmt.Sprintf("%d to %d", low, high)
-	case hasLow:
-		return fmt.Sprintf("at least %d", low)
-	case hasHigh:
-		return fmt.Sprintf("at most %d", high)
+	case low != "" && high != "":
+		return low + " to " + high
+	case low != "":
+		return "at least " + low
+	case high != "":
+		return "at most " + high
 	}
 	return ""
 }
@@ -176,7 +195,7 @@ func typeName(t reflect.Type) string {
 		return named.ParamType()
 	}
 	switch {
-	case t == reflect.TypeFor[Duration]():
+	case isDuration(t):
 		return "duration"
 	case t.Kind() == reflect.Pointer:
 		return typeName(t.Elem())

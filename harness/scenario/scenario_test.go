@@ -16,7 +16,7 @@ import (
 
 type common struct {
 	Replicas int               `json:"replicas" min:"0" max:"500" doc:"replicas"`
-	Ramp     scenario.Duration `json:"ramp" doc:"one pod each"`
+	Ramp     scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one pod each"`
 }
 
 type params struct {
@@ -39,7 +39,7 @@ func TestDescribe(t *testing.T) {
 	_ = params{}.hidden
 	want := []scenario.Param{
 		{Name: "replicas", Type: "integer", Default: "20", Bounds: "0 to 500", Doc: "replicas"},
-		{Name: "ramp", Type: "duration", Default: `"1s"`, Doc: "one pod each"},
+		{Name: "ramp", Type: "duration", Default: `"1s"`, Bounds: "200ms to 1m", Doc: "one pod each"},
 		{Name: "name", Type: "string", Default: `"a"`, Bounds: "a | b", Doc: "a name"},
 		{Name: "list", Type: "list", Default: "null"},
 		{Name: "low", Type: "integer", Default: "1", Bounds: "at least 1"},
@@ -95,6 +95,9 @@ func TestCheckBounds(t *testing.T) {
 		"above the most":              {func(p *params) { p.Replicas = 501 }, "replicas: 501 is too large, expected 0 to 500"},
 		"below a bound with no other": {func(p *params) { p.Low = 0 }, "low: 0 is too small, expected at least 1"},
 		"above a bound with no other": {func(p *params) { p.Top = 10 }, "top: 10 is too large, expected at most 9"},
+		"the shortest":                {func(p *params) { p.Ramp = scenario.Duration(200 * time.Millisecond) }, ""},
+		"too short":                   {func(p *params) { p.Ramp = scenario.Duration(time.Millisecond) }, "ramp: 1ms is too short, expected 200ms to 1m"},
+		"too long":                    {func(p *params) { p.Ramp = scenario.Duration(61 * time.Second) }, "ramp: 1m1s is too long, expected 200ms to 1m"},
 		"an unknown word":             {func(p *params) { p.Name = "c" }, `name: "c" is unknown, expected a | b, did you mean "a"?`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,6 +114,19 @@ func TestCheckBounds(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestARecordingMayHaveDurationsThatNoRunGetsAnyMore(t *testing.T) {
+	t.Parallel()
+	p := good()
+	p.Ramp = 0
+	if err := scenario.CheckRecorded(p); err != nil {
+		t.Error(err)
+	}
+	p.Replicas = 501
+	if scenario.CheckRecorded(p) == nil {
+		t.Error("a size above the most is taken")
 	}
 }
 

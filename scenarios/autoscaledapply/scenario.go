@@ -31,7 +31,7 @@ type Params struct {
 	Field       string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
 	MinReplicas int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
 	MaxReplicas int               `json:"maxReplicas" min:"1" max:"500" doc:"most replicas of the autoscaler; the load needs them all"`
-	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
 // Scenario is autoscaled-apply.
@@ -60,9 +60,6 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
 	if p.MinReplicas > p.MaxReplicas {
 		return scenario.Refuse("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
-	}
-	if p.Quiet.Std() < 2*autoscaled.SyncPeriod {
-		return scenario.Refuse("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaled.SyncPeriod)
 	}
 	return nil
 }

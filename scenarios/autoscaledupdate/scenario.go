@@ -20,7 +20,7 @@ type Params struct {
 	MaxReplicas int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
 	Usage       int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
 	Startup     scenario.Duration `json:"startup" doc:"how long a new pod runs, and has a metric, before it is ready"`
-	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
 // Scenario is autoscaled-update.
@@ -70,9 +70,6 @@ func (s Scenario) Check(params any, _ map[string]string) error {
 	}
 	if p.Startup.Std() < autoscaled.AtMost {
 		return scenario.Refuse("startup", "%s may be over before the autoscaler looks, expected at least %s", p.Startup, autoscaled.AtMost)
-	}
-	if p.Quiet.Std() < 2*autoscaled.SyncPeriod {
-		return scenario.Refuse("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaled.SyncPeriod)
 	}
 	if d := s.Expected(p); d > autoscaler.Stabilization-time.Minute {
 		return scenario.Refuse("startup", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), autoscaler.Stabilization)

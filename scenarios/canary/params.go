@@ -28,8 +28,8 @@ type Params struct {
 	Steps                subject.Steps     `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	Ramp                 scenario.Duration `json:"ramp" doc:"one more pod of a version becomes ready each"`
-	Quiet                scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Ramp                 scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"` // a controller on a busy machine still follows 200 ms
+	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // DefaultParams is an update that goes to half of the traffic and waits.
@@ -46,10 +46,7 @@ func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.
 
 // Check refuses what the controller would refuse, before anything starts.
 func (p *Params) Check(moves.Setting) error {
-	if p.Ramp < scenario.Duration(200*time.Millisecond) || p.Ramp > scenario.Duration(time.Minute) {
-		return scenario.Refuse("ramp", "expected 200ms, which a controller on a busy machine still follows, to 1m, got %s", p.Ramp)
-	}
-	return cmp.Or(p.Steps.Check(), p.checkBasic(), moves.CheckQuiet(p.Quiet))
+	return cmp.Or(p.Steps.Check(), p.checkBasic())
 }
 
 // Model is the part of the Rollout that the model reads, with an abortScaleDownDelaySeconds that

@@ -18,7 +18,7 @@ type Params struct {
 	NewSteps    subject.Steps     `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
 	NewReplicas int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
 	ScaleBack   bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
-	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet       scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of Params.Edit.

@@ -19,7 +19,7 @@ type Params struct {
 	Header          string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
 	Course          string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
 	Weight          int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
-	Quiet           scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet           scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of Params.Course.

@@ -19,7 +19,7 @@ const (
 type Fleet struct {
 	Replicas      int               `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
 	Connections   int               `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
-	ConnectionAge scenario.Duration `json:"connectionAge" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
+	ConnectionAge scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"` // 30 min are the chart's; of less than 10 s the grace is most of a life
 	CloseOnGoAway bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
 	Start         string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
 	RequestLimit  float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
@@ -70,19 +70,8 @@ func (f Fleet) Proxies() stage.Fleet {
 	}
 }
 
-// Bounds of the parameters that no tag can say.
-const (
-	// leastAge: with less, the 11 s that a proxy waits are most of a life.
-	leastAge = 10 * time.Second
-	// mostAge is istio's own default.
-	mostAge = 30 * time.Minute
-)
-
 // Check refuses what leaves the scenario without meaning.
 func (f Fleet) Check() error {
-	if age := f.ConnectionAge.Std(); age < leastAge || age > mostAge {
-		return scenario.Refuse("connectionAge", "%s is not between %s (istiod's grace of 10 s would be most of a life) and %s (the chart's default)", age, leastAge, mostAge)
-	}
 	if f.Start == Together && f.Steady.Std() >= f.Lifetime().Shortest() {
 		return scenario.Refuse("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
 	}

@@ -42,7 +42,7 @@ type Params struct {
 	Patience    int                     `json:"patience" min:"1" max:"100" doc:"after how many rounds without success a drain gives up; kubectl goes on until its --timeout, which is set to match"`
 	Replacement string                  `json:"replacement" enum:"after,never" doc:"whether new pods become ready"`
 	Startup     scenario.Duration       `json:"startup" doc:"how long a new pod runs before it is ready"`
-	Quiet       scenario.Duration       `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet       scenario.Duration       `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario is eviction.
@@ -72,9 +72,6 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := workload.CheckQuiet("quiet", p.Quiet); err != nil {
-		return err
-	}
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ type Params struct {
 	Fleet   string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
 	Copies  int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
 	Calm    scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
-	Watch   scenario.Duration `json:"watch" doc:"how long the fleet is watched at least after each change"`
+	Watch   scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
 	// Inventory is what was read of the fleet when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 }
@@ -117,9 +117,6 @@ func (Scenario) Check(params any, _ map[string]string) error {
 		case minor(release)-minor(before) > 1:
 			return scenario.Refuse(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
 		}
-	}
-	if p.Watch.Std() < time.Second {
-		return scenario.Refuse("watch", "%s is too short to see anything, expected at least 1s", p.Watch)
 	}
 	return nil
 }

@@ -152,11 +152,8 @@ func (p *Plan) lasts(mv rollouts.Move) time.Duration {
 }
 
 // Rests refuses a plan whose set-up does not end with a promotion, or that leaves the
-// controller no rest; and a quiet period that shows nothing.
+// controller no rest.
 func (p *Plan) Rests(version string) error {
-	if err := CheckQuiet(scenario.Duration(p.Quiet)); err != nil {
-		return err
-	}
 	for stop := range p.all {
 		if stop.Row.Pass < 0 {
 			return scenario.Refuse("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
@@ -164,14 +161,6 @@ func (p *Plan) Rests(version string) error {
 	}
 	if p.Start.Stable != p.Start.Current {
 		return scenario.Refuse("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, p.Start.Current)
-	}
-	return nil
-}
-
-// CheckQuiet refuses a quiet period that shows nothing.
-func CheckQuiet(quiet scenario.Duration) error {
-	if quiet.Std() < 5*time.Second || quiet.Std() > time.Hour {
-		return scenario.Refuse("quiet", "expected 5s, which show that nothing follows, to 1h, got %s", quiet)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ type Params struct {
 	Act         string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
 	ToRevision  int               `json:"toRevision" min:"1" max:"1000" doc:"undo-to: the revision to go back to, which may be gone"`
 	Propagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"delete: what becomes of what the Deployment owns"`
-	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario is revisions.
@@ -65,9 +65,6 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := workload.CheckQuiet("quiet", p.Quiet); err != nil {
-		return err
-	}
 	if err := p.Deployment.Check(); err != nil {
 		return err
 	}

@@ -24,8 +24,8 @@ type Params struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	OldReplicaSet        string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
-	Ramp                 scenario.Duration `json:"ramp" doc:"one more pod of the old version becomes ready each"`
-	Quiet                scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Ramp                 scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"` // a controller on a busy machine still follows 200 ms
+	Quiet                scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
 	scenario.Requests
 }
 
@@ -60,15 +60,6 @@ func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.
 // Check refuses what the controller would refuse, and what leaves the scenario
 // without an end, before anything starts.
 func (p *Params) Check(on moves.Setting) error {
-	if p.Ramp < scenario.Duration(200*time.Millisecond) || p.Ramp > scenario.Duration(time.Hour) {
-		return scenario.Refuse("ramp", "expected 200ms, which a controller on a busy machine still follows, to 1h, got %s", p.Ramp)
-	}
-	if p.Quiet > scenario.Duration(24*time.Hour) {
-		return scenario.Refuse("quiet", "expected at most 24h, got %s", p.Quiet)
-	}
-	if p.Quiet < scenario.Duration(time.Second) {
-		return scenario.Refuse("quiet", "%s is too short to show that nothing follows, expected at least 1s", p.Quiet)
-	}
 	if p.OldReplicaSet == OldRunning && p.ScaleDownDelay < 30 {
 		return scenario.Refuse("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30", p.ScaleDownDelay)
 	}

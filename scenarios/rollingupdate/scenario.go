@@ -34,7 +34,7 @@ type Params struct {
 	Meanwhile string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
 	Held      int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
 	ScaleTo   int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
-	Quiet     scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet     scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 	workload.Serving
 }
 
@@ -78,7 +78,7 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := cmp.Or(workload.CheckQuiet("quiet", p.Quiet), p.Deployment.Check(), p.Serving.Check(p.Deployment)); err != nil {
+	if err := cmp.Or(p.Deployment.Check(), p.Serving.Check(p.Deployment)); err != nil {
 		return err
 	}
 	if p.Meanwhile != Nothing && p.Strategy == workload.Recreate {

@@ -194,7 +194,7 @@ func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
 		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: 11 is more than the 10 replicas",
 		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends by itself after 5 s, perhaps before that is done; expected 10 s or more",
 		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the delay of a scale-down ends by itself after 5 s",
-		`{quiet: 1s}`: "quiet: expected 5s",
+		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
 	} {
 		err := rollout.Scenario{}.Check(with(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {

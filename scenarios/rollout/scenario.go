@@ -32,7 +32,7 @@ type Params struct {
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"86400" doc:"how long the old ReplicaSet is kept after a promotion"`
 	AbortDelay           int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
-	Quiet                scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
 	// Found is the Rollout where it was there before, on a cluster of somebody's.
 	Found *Found `json:"found,omitempty" derived:"yes"`

@@ -21,7 +21,7 @@ type Params struct {
 	workload.Deployment
 	Sizes   []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
 	Startup scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
-	Quiet   scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario is scaling.
@@ -53,9 +53,6 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := workload.CheckQuiet("quiet", p.Quiet); err != nil {
-		return err
-	}
 	if len(p.Sizes) == 0 || len(p.Sizes) > 20 {
 		return scenario.Refuse("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
 	}

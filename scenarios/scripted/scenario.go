@@ -14,7 +14,7 @@ import (
 type Plot struct {
 	Script  []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
 	Startup scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
-	Quiet   scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 func defaultPlot(script ...string) Plot {
@@ -72,10 +72,8 @@ func (base) Needs(any) cluster.Capabilities { return cluster.Capabilities{cluste
 func (base) Components(cluster.Capabilities) []string { return nil }
 
 func (base) Check(params any, versions map[string]string) error {
-	if _, err := courseOf(params, versions); err != nil {
-		return err
-	}
-	return workload.CheckQuiet("quiet", params.(subject).plot().Quiet)
+	_, err := courseOf(params, versions)
+	return err
 }
 
 // Exclusive says so for large workloads.

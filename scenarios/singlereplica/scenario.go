@@ -17,7 +17,7 @@ type Params struct {
 	Startup scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
 	Budget  bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
 	Flap    bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
-	Quiet   scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 	workload.Serving
 }
 
@@ -57,9 +57,6 @@ const flapTime = time.Second
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := workload.CheckQuiet("quiet", p.Quiet); err != nil {
-		return err
-	}
 	if p.Replicas != 1 {
 		return scenario.Refuse("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
 	}

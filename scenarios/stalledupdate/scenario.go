@@ -5,7 +5,6 @@
 package stalledupdate
 
 import (
-	"cmp"
 	"time"
 
 	"reckon.dev/reckon/harness/cluster"
@@ -17,8 +16,8 @@ import (
 type Params struct {
 	workload.Deployment
 	Ready      int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
-	NoRollback scenario.Duration `json:"noRollback" doc:"how long after the deadline nothing may be rolled back"`
-	Quiet      scenario.Duration `json:"quiet" doc:"how long nothing may change after the end"`
+	NoRollback scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
+	Quiet      scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario is stalled-update.
@@ -51,9 +50,6 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := cmp.Or(workload.CheckQuiet("quiet", p.Quiet), workload.CheckQuiet("noRollback", p.NoRollback)); err != nil {
-		return err
-	}
 	if p.Replicas == 0 {
 		return scenario.Refuse("replicas", "an update without pods does not stall, expected at least 1")
 	}

@@ -22,7 +22,7 @@ type Params struct {
 	ThenPartition int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
 	Stuck         int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose pod never becomes ready at v2, upon which the template is rolled back instead of the partition lowered; -1 is none"`
 	Startup       scenario.Duration `json:"startup" doc:"how long a new pod runs before it is ready"`
-	Quiet         scenario.Duration `json:"quiet" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
+	Quiet         scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
 }
 
 // Scenario is statefulset-partition.
@@ -53,9 +53,6 @@ func (Scenario) Defaults() any {
 
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
-	if err := workload.CheckQuiet("quiet", p.Quiet); err != nil {
-		return err
-	}
 	if p.Stuck == None {
 		return nil
 	}

@@ -22,7 +22,7 @@ type Params struct {
 	At        string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
 	How       string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
 	Meanwhile bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
-	Away      scenario.Duration `json:"away" doc:"how long no controller runs, at the least"`
+	Away      scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
 	Election  bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
 	canary.Params
 	AbortDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
@@ -89,8 +89,6 @@ func (p *Params) Check(on moves.Setting) error {
 	switch err := cmp.Or(scenario.CheckRelease("from", p.From), scenario.CheckRelease("to", p.To), p.Params.Check(on)); {
 	case err != nil:
 		return err
-	case p.Away.Std() < time.Second || p.Away.Std() > time.Minute:
-		return scenario.Refuse("away", "expected 1s to 1m, got %s", p.Away)
 	case p.Replicas < 2:
 		return scenario.Refuse("replicas", "expected at least 2: of fewer pods none is missing while another is there")
 	case p.AbortDelay == 0:

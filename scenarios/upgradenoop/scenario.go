@@ -19,7 +19,7 @@ type Params struct {
 	Fleet  string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
 	Paused bool              `json:"paused" doc:"with fleet: Rollouts that come to a pause without end stay there; otherwise all are promoted"`
 	Calm   scenario.Duration `json:"calm" doc:"how long nothing may have changed before the version is"`
-	Watch  scenario.Duration `json:"watch" doc:"how long the fleet is watched after each change of the version"`
+	Watch  scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched after each change of the version"`
 	// Inventory is what was read of the fleet when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 	// Found: the fleet was there, on a cluster of somebody's.
@@ -93,9 +93,6 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	}
 	if p.Paused && p.Fleet == "" {
 		return scenario.Refuse("paused", "means nothing to a generated fleet, which has both")
-	}
-	if p.Watch.Std() < time.Second {
-		return scenario.Refuse("watch", "%s is too short to see anything, expected at least 1s", p.Watch)
 	}
 	return nil
 }

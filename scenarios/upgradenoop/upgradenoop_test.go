@@ -1,6 +1,7 @@
 package upgradenoop
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -142,7 +143,7 @@ func TestWhatCannotBeUsedIsRefused(t *testing.T) {
 	} {
 		p := Scenario{}.Defaults().(*Params)
 		c.change(p)
-		if err, ok := (Scenario{}).Check(p, nil).(*scenario.FieldError); !ok || err.Field != c.field {
+		if err, ok := cmp.Or(scenario.CheckBounds(p), (Scenario{}).Check(p, nil)).(*scenario.FieldError); !ok || err.Field != c.field {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

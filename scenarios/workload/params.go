@@ -84,11 +84,3 @@ func PodTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisec
 
 // Quiet is how long nothing may change after the end, unless a drill says otherwise.
 const Quiet = scenario.Duration(5 * time.Second)
-
-// CheckQuiet refuses a time that is too short for a controller to break a silence.
-func CheckQuiet(field string, d scenario.Duration) error {
-	if d < scenario.Duration(time.Second) {
-		return scenario.Refuse(field, "%s is too short to show that nothing follows, expected at least 1s", d)
-	}
-	return nil
-}
