@@ -19,8 +19,8 @@ import (
 
 var update = flag.Bool("update", false, "write the verdicts that today's models give")
 
-// misses are the recordings that are not as their model says, with the claims that they
-// break. Their scenarios' pages say why.
+// misses are the recordings that are not as their model says, with the claims that do
+// not hold. Their scenarios' pages say why.
 func misses() map[string][]string {
 	return map[string][]string{
 		"istiod-kind/istiod-restart-the-chart-s-surge-4": {"reconnects"}, // the networks of pods went at once
@@ -29,9 +29,9 @@ func misses() map[string][]string {
 
 const baselines = "../results/baselines/"
 
-func brokenClaims(v judge.Verdict) (out []string) {
+func unheld(v judge.Verdict) (out []string) {
 	for _, c := range v.Claims {
-		if c.Status == judge.Broken {
+		if c.Status != judge.Held {
 			out = append(out, c.ID)
 		}
 	}
@@ -77,10 +77,12 @@ func TestBaselines(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if broken, want := brokenClaims(run.Verdict), misses()[name]; !slices.Equal(broken, want) || run.Verdict.Outcome == judge.Pass != (want == nil) {
-				t.Errorf("outcome %s, broken %v, want %v: %v", run.Verdict.Outcome, broken, want, run.Verdict.Reasons)
+			if off, want := unheld(run.Verdict), misses()[name]; !slices.Equal(off, want) || run.Verdict.Outcome == judge.Pass != (want == nil) {
+				t.Errorf("outcome %s, not held %v, want %v: %v", run.Verdict.Outcome, off, want, run.Verdict.Reasons)
 			}
-			wantNoDifference(t, run)
+			if run.Verdict.Outcome != judge.Undecided { // of which nothing is sure
+				wantNoDifference(t, run)
+			}
 			var got bytes.Buffer
 			if err := report.JSON(&got, run.Verdict); err != nil {
 				t.Fatal(err)

@@ -40,6 +40,15 @@ func TestRealRecordingsPass(t *testing.T) {
 	doctored.Pass(t, eviction, atOnce, scaleOut, restart, between, bursts)
 }
 
+// 18 connections ended for their age in one second, where 7.3 do on average, and nothing was slow.
+func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
+	t.Parallel()
+	v := doctored.Load(t, "testdata/a-crowd-by-chance").Verdict()
+	if v.Outcome != judge.Undecided || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
+		t.Errorf("%s: %q", v.Outcome, v.Reasons)
+	}
+}
+
 // without leaves a proxy's events out from the first that is chosen on, up to its end.
 func without(tp *doctored.Tape, chosen func(c *recording.Connection) bool) {
 	gone, replica := map[string]bool{}, map[string]string{}

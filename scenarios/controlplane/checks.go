@@ -43,7 +43,7 @@ type curve struct {
 func (c curve) Predicted() string { return c.predicted }
 func (c curve) Series() []string  { return []string{c.series} }
 
-// Eval is broken if the run is off the band for longer, or farther, than 99.9 % of the
+// Eval holds unless the run is off the band for longer, or farther, than 99.9 % of the
 // model's own runs.
 func (c curve) Eval(set *series.Set) (judge.Finding, error) {
 	s, err := set.Get(c.series)
@@ -69,7 +69,7 @@ func (c curve) Eval(set *series.Set) (judge.Finding, error) {
 	f := judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
 	if !out.Inside {
-		f.Status, f.Why = c.replay.off(fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.1f at most: %s where the model has %s (99.9 %% of its runs are at most %.2f and %.1f off)",
+		f.Status, f.Why = c.replay.off(out.Chance, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.1f at most: %s where the model has %s (99.9 %% of its runs are at most %.2f and %.1f off)",
 			len(observed), out.Scatter, out.Distance, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), out.Tolerance.Scatter, out.Tolerance.Distance))
 	}
 	return f, nil
@@ -120,9 +120,11 @@ func (q quantity) Eval(set *series.Set) (judge.Finding, error) {
 		f.Observed = missing
 	case missing != "":
 		f.Observed = missing
-		f.Status, f.Why = q.replay.off("the model has it " + model)
+		f.Status, f.Why = q.replay.off(sample.Missing > 0, "the model has it "+model)
 	case !within(sample, value, q.early, q.late):
-		f.Status, f.Why = q.replay.off(fmt.Sprintf("%s, and in %d runs of the model with the same replicas it was %s", q.say(value-from), q.replay.bands.Runs, model))
+		low, high := sample.Reach()
+		chance := len(sample.Values) > 0 && value >= low-q.early && value <= high+q.late
+		f.Status, f.Why = q.replay.off(chance, fmt.Sprintf("%s, and in %d runs of the model with the same replicas it was %s", q.say(value-from), q.replay.bands.Runs, model))
 	}
 	return f, nil
 }
@@ -186,7 +188,7 @@ func (l lives) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", least.Seconds(), most.Seconds())}
 	if low, high := l.life.Shortest()-admission-notice, l.life.Longest()+notice; least < low || most > high {
-		f.Status, f.Why = l.replay.off(fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
+		f.Status, f.Why = l.replay.off(false, fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
 			n, least.Seconds(), most.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(), admission, notice))
 	}
 	return f, nil
@@ -261,7 +263,7 @@ func (b back) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
 	if n[1] < out.WorstBand.Mean && !out.Inside {
-		f.Status, f.Why = b.replay.off(fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean))
+		f.Status, f.Why = b.replay.off(out.Chance, fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean))
 	}
 	return f, nil
 }

@@ -87,16 +87,20 @@ func (r *replay) play(set *series.Set) error {
 }
 
 // off is what to say of a claim that the model does not bear out: that it is broken, unless
-// the machine was so slow that it may be at fault.
-func (r *replay) off(why string) (judge.Status, string) {
+// the machine was so slow that it may be at fault, or chance may be. A run has eight such claims,
+// so one run in a hundred is outside of one of them although the model is right.
+func (r *replay) off(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {
 		longest = max(longest, a.Takes())
 	}
-	if longest <= slow {
-		return judge.Broken, why
+	switch {
+	case longest > slow:
+		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s", longest.Seconds(), why)
+	case chance:
+		return judge.Inconclusive, "so little off that it may be chance, which another run tells: " + why
 	}
-	return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s", longest.Seconds(), why)
+	return judge.Broken, why
 }
 
 // at is a reading of the model as a time of the recording.

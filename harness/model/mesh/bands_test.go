@@ -58,6 +58,37 @@ func TestOtherRunsAreInside(t *testing.T) {
 	}
 }
 
+// Of 20,000 other runs some are outside, and none by more than chance.
+func TestOtherRunsAreWithinReachOfChance(t *testing.T) {
+	plan := referencePlans()["mass-loss-limit-20"]
+	plan.Events, plan.Readings = nil, Every(time.Second, 10*time.Second)
+	b := simulate(t, plan, 1000)
+	others, err := Simulate(context.Background(), plan, 20_000, 1_000_000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range []Metric{CoV, Connects} {
+		readings := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}
+		bands, tolerance := b.tolerance(m, readings)
+		outside, beyond := 0, 0
+		for run := range others.Runs {
+			var observed []Observation
+			for _, i := range readings {
+				observed = append(observed, Observation{plan.Readings[i], float64(others.column(m, i)[run])})
+			}
+			switch out := b.hold(m, observed, readings, bands, tolerance); {
+			case !out.Chance:
+				beyond++
+			case !out.Inside:
+				outside++
+			}
+		}
+		if outside == 0 || beyond > 0 {
+			t.Errorf("%s: %d outside by chance, %d beyond it", m, outside, beyond)
+		}
+	}
+}
+
 func TestAnotherFleetIsOutside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
 	plan.Readings = Every(time.Second, 100*time.Second)
@@ -79,7 +110,8 @@ func TestAnotherFleetIsOutside(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if outcome.Inside || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
+		// After the loss most connections begin together anyway: one run hardly tells the start.
+		if outcome.Inside || outcome.Chance != (name == "started together") || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
 			t.Errorf("a fleet %s: %v", name, outcome)
 		}
 	}

@@ -43,6 +43,18 @@ func (s Sample) Holds(x, share float64) bool {
 	return len(s.Values) > 0 && s.Rank(x) >= tail && 1-s.below(x) >= tail
 }
 
+// Reach is how far chance goes beyond the runs that have a number: of a thousand, a hundred
+// times as many would hardly have one outside. What lies between one run in ten and one in
+// a hundred is added twice, which is right of an exponential tail and too much of a normal
+// one. Both are 0 of an empty sample.
+func (s Sample) Reach() (low, high float64) {
+	if len(s.Values) == 0 {
+		return 0, 0
+	}
+	at := func(p float64) float64 { return quantile(s.Values, p*float64(len(s.Values)-1)) }
+	return at(0) - 2*(at(0.1)-at(0.01)), at(1) + 2*(at(0.99)-at(0.9))
+}
+
 // Mean is that of the runs that have a number, 0 of none.
 func (s Sample) Mean() float64 { return mean(s.Values) }
 

@@ -19,6 +19,9 @@ type Tolerance struct {
 	Distance float64 // 99.9 % are never farther from the mean, in standard deviations
 	// FalseAlarm is the share of the runs that break one or the other.
 	FalseAlarm float64
+
+	// How far chance takes each of the two, see Sample.Reach.
+	scatterReach, distanceReach float64
 }
 
 // Tolerance is that of the readings from one time to another, both included.
@@ -63,18 +66,23 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	for run := range scatter {
 		scatter[run] = math.Sqrt(scatter[run] / float64(len(readings)))
 	}
-	position := coverage * float64(b.Runs-1)
-	out := Tolerance{
-		Readings: len(readings),
-		Scatter:  quantile(sortedCopy(nil, scatter), position),
-		Distance: quantile(sortedCopy(nil, farthest), position),
-	}
+	out := Tolerance{Readings: len(readings)}
+	out.Scatter, out.scatterReach = limits(scatter)
+	out.Distance, out.distanceReach = limits(farthest)
 	for run := range scatter {
 		if scatter[run] > out.Scatter || farthest[run] > out.Distance {
 			out.FalseAlarm += 1 / float64(b.Runs)
 		}
 	}
 	return bands, out
+}
+
+// limits of how far the runs are off: what 99.9 % of them keep, and what chance reaches.
+func limits(off []float64) (usual, reach float64) {
+	sample := newSample(slices.Clone(off), 0)
+	usual, _ = sample.Quantile(coverage)
+	_, reach = sample.Reach()
+	return usual, reach
 }
 
 // An Observation is what was read of a fleet at one time.
@@ -85,8 +93,10 @@ type Observation struct {
 
 // An Outcome is an observed run held against the bands.
 type Outcome struct {
-	Metric    Metric
-	Inside    bool
+	Metric Metric
+	Inside bool
+	// Chance: inside, or outside by no more than a run of the model may be.
+	Chance    bool
 	Outside   int     // readings outside the band
 	Share     float64 // of the readings
 	Scatter   float64 // see Tolerance
@@ -115,6 +125,11 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 		readings[i] = at
 	}
 	bands, tolerance := b.tolerance(m, readings)
+	return b.hold(m, observed, readings, bands, tolerance), nil
+}
+
+// hold has, for each observation, the number of its reading and its band.
+func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
 	out := Outcome{Metric: m, Tolerance: tolerance, Distance: -1}
 	for i, o := range observed {
 		if !bands[i].holds(o.Value) {
@@ -129,7 +144,8 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 	out.Scatter = math.Sqrt(out.Scatter / float64(len(observed)))
 	out.Share = float64(out.Outside) / float64(len(observed))
 	out.Inside = out.Scatter <= tolerance.Scatter*(1+rounding) && out.Distance <= tolerance.Distance*(1+rounding)
-	return out, nil
+	out.Chance = out.Inside || out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
+	return out
 }
 
 // String is one line for a reader.
