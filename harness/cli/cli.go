@@ -48,7 +48,7 @@ func Main(ctx context.Context, args []string, streams IO) int {
 	if !ok { // of cobra: flags and numbers of arguments
 		code = &exitError{ExitUsage, fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
-	if code.err != nil {
+	if code = code.unlessInterrupted(ctx); code.err != nil {
 		complaint(streams.Err, a.advised(code.err).Error())
 	}
 	return code.code
@@ -142,7 +142,7 @@ func atOnce[T any](ctx context.Context, do func() (T, error)) (T, error) {
 		return r.value, r.err
 	case <-ctx.Done():
 		var none T
-		return none, &exitError{ExitAborted, errors.New("interrupted")}
+		return none, errInterrupted
 	}
 }
 

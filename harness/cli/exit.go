@@ -54,6 +54,16 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
+var errInterrupted = &exitError{ExitAborted, errors.New("interrupted")}
+
+// unlessInterrupted keeps a file or a recording from being blamed when its reading was interrupted.
+func (e *exitError) unlessInterrupted(ctx context.Context) *exitError {
+	if ctx.Err() != nil && errors.Is(e, context.Canceled) && (e.code == ExitUsage || e.code == ExitInvalid) {
+		return errInterrupted
+	}
+	return e
+}
+
 func usage(err error) error {
 	if err == nil {
 		return nil

@@ -98,3 +98,24 @@ func TestAReportThatCouldNotBeWrittenIsNotNamed(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestRecordingsAreNotBlamedForAnInterrupt(t *testing.T) {
+	t.Parallel()
+	ended, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	reading, _ := errors.AsType[*exitError](eachOf(ended, 1, func(int) error { return nil }))
+	for name, c := range map[string]struct {
+		ctx  context.Context
+		err  *exitError
+		want int
+	}{
+		"while they are read":   {ended, reading, ExitAborted},
+		"nobody interrupted":    {t.Context(), reading, ExitInvalid},
+		"one is broken as well": {ended, &exitError{ExitInvalid, errors.New("cut")}, ExitInvalid},
+		"something is left":     {ended, &exitError{ExitCleanup, context.Canceled}, ExitCleanup},
+	} {
+		if got := c.err.unlessInterrupted(c.ctx).code; got != c.want {
+			t.Errorf("%s: code %d, want %d", name, got, c.want)
+		}
+	}
+}
