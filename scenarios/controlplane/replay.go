@@ -88,7 +88,7 @@ func (r *replay) play(set *series.Set) error {
 
 // off is what to say of a claim that the model does not bear out: that it is broken, unless
 // the machine was so slow that it may be at fault, or chance may be. A run has eight such claims,
-// so one run in a hundred is outside of one of them although the model is right.
+// so one or two runs in a hundred are outside of one of them although the model is right.
 func (r *replay) off(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {
