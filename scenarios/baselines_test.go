@@ -52,6 +52,9 @@ func wantNoDifference(t *testing.T, run report.Run) {
 	if run.Verdict.Scenario == (kubernetesupgrade.Scenario{}).Name() { // it replaces the API server, which cuts every watch
 		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Kind == compare.Transition })
 	}
+	if run.Verdict.Outcome == judge.Undecided { // which a comparison tells as unsure
+		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Unsure })
+	}
 	if len(c.Differences)+len(c.Unsettled)+len(c.Varies) > 0 {
 		t.Errorf("compared with itself: %+v", c)
 	}
@@ -80,9 +83,7 @@ func TestBaselines(t *testing.T) {
 			if off, want := unheld(run.Verdict), misses()[name]; !slices.Equal(off, want) || run.Verdict.Outcome == judge.Pass != (want == nil) {
 				t.Errorf("outcome %s, not held %v, want %v: %v", run.Verdict.Outcome, off, want, run.Verdict.Reasons)
 			}
-			if run.Verdict.Outcome != judge.Undecided { // of which nothing is sure
-				wantNoDifference(t, run)
-			}
+			wantNoDifference(t, run)
 			var got bytes.Buffer
 			if err := report.JSON(&got, run.Verdict); err != nil {
 				t.Fatal(err)

@@ -123,7 +123,7 @@ func (q quantity) Eval(set *series.Set) (judge.Finding, error) {
 		f.Status, f.Why = q.replay.off(sample.Missing > 0, "the model has it "+model)
 	case !within(sample, value, q.early, q.late):
 		low, high := sample.Reach()
-		chance := len(sample.Values) > 0 && value >= low-q.early && value <= high+q.late
+		chance := value >= low-q.early && value <= high+q.late
 		f.Status, f.Why = q.replay.off(chance, fmt.Sprintf("%s, and in %d runs of the model with the same replicas it was %s", q.say(value-from), q.replay.bands.Runs, model))
 	}
 	return f, nil

@@ -46,10 +46,10 @@ func (s Sample) Holds(x, share float64) bool {
 // Reach is how far chance goes beyond the runs that have a number: of a thousand, a hundred
 // times as many would hardly have one outside. What lies between one run in ten and one in
 // a hundred is added twice, which is right of an exponential tail and too much of a normal
-// one. Both are 0 of an empty sample.
+// one. Nothing lies between those of an empty sample.
 func (s Sample) Reach() (low, high float64) {
 	if len(s.Values) == 0 {
-		return 0, 0
+		return math.Inf(1), math.Inf(-1)
 	}
 	at := func(p float64) float64 { return quantile(s.Values, p*float64(len(s.Values)-1)) }
 	return at(0) - 2*(at(0.1)-at(0.01)), at(1) + 2*(at(0.99)-at(0.9))

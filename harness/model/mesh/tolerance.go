@@ -144,7 +144,7 @@ func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []B
 	out.Scatter = math.Sqrt(out.Scatter / float64(len(observed)))
 	out.Share = float64(out.Outside) / float64(len(observed))
 	out.Inside = out.Scatter <= tolerance.Scatter*(1+rounding) && out.Distance <= tolerance.Distance*(1+rounding)
-	out.Chance = out.Inside || out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
+	out.Chance = out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
 	return out
 }
 
