@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	// admissionLimit is how long the proxies may take until each was admitted once,
-	// and beginLimit how much later than it should the last may begin.
+	// admissionLimit is how much later than the last proxy should begin each must have been
+	// admitted once, and beginLimit how much later it may begin.
 	admissionLimit = 5 * time.Minute
 	beginLimit     = time.Minute
 	// orderLimit is how long a fleet may take to read what it is told.
@@ -96,7 +96,8 @@ func (p *proxies) Connect(ctx context.Context, of stage.Fleet) error {
 		return err
 	}
 	p.spec, p.total = &of, of.Proxies
-	ctx, cancel := context.WithTimeoutCause(ctx, admissionLimit, fmt.Errorf("not every one of %d proxies was admitted within %s", of.Proxies, admissionLimit))
+	limit := of.Over + admissionLimit
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not every one of %d proxies was admitted within %s", of.Proxies, limit))
 	defer cancel()
 	return w.await(ctx, p.census.reached(p.total, p.total))
 }

@@ -65,9 +65,24 @@ func (f Fleet) Istiod() stage.Istiod {
 func (f Fleet) Proxies() stage.Fleet {
 	l := f.Lifetime()
 	return stage.Fleet{
-		Proxies: f.Connections, Together: f.Start == Together,
+		Proxies: f.Connections, Together: f.Start == Together, Over: f.ramp(),
 		ConnectionAge: l.Age, Grace: l.Grace, CloseOnGoAway: f.CloseOnGoAway,
 	}
+}
+
+// admission is how long the replicas take to admit all proxies, at their request limit.
+func (f Fleet) admission() time.Duration {
+	return time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.Limit()) * float64(time.Second))
+}
+
+// ramp is how long the proxies take to begin. For an equilibrium they come half as fast as they can
+// be admitted: a replica that refuses one sends it to another, and a fleet that began at once was
+// half as uneven as chance makes one.
+func (f Fleet) ramp() time.Duration {
+	if f.Start == Together {
+		return 0
+	}
+	return 2 * f.admission()
 }
 
 // Check refuses what leaves the scenario without meaning.

@@ -63,6 +63,5 @@ func (f Fleet) Expected(settled time.Duration) time.Duration {
 	if watch == 0 {
 		watch = settled + margin
 	}
-	ramp := time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.Limit()) * float64(time.Second))
-	return 2*Start + ramp + f.Steady.Std() + Start + watch
+	return 2*Start + max(f.ramp(), f.admission()) + f.Steady.Std() + Start + watch
 }
