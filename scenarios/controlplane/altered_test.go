@@ -33,6 +33,8 @@ const (
 const (
 	evictionOfPods = "../../results/baselines/istiod-kind/istiod-mass-eviction-four-of-six-1"
 	restartOfPods  = "../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-1"
+	// The networks of three pods went at once, which is just outside of what the model's runs do.
+	networksGone = "../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-4"
 )
 
 func TestRealRecordingsPass(t *testing.T) {
@@ -41,9 +43,15 @@ func TestRealRecordingsPass(t *testing.T) {
 }
 
 // 18 connections ended for their age in one second, where 7.3 do on average, and nothing was slow.
+// That is outside of the limit that the first thousand runs give, and inside of 99.9 % of all.
+func TestWhatIsNearTheLimitGetsACloserLook(t *testing.T) {
+	t.Parallel()
+	doctored.Pass(t, "testdata/a-crowd-by-chance")
+}
+
 func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
 	t.Parallel()
-	v := doctored.Load(t, "testdata/a-crowd-by-chance").Verdict()
+	v := doctored.Load(t, networksGone).Verdict()
 	if v.Outcome != judge.Undecided || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}

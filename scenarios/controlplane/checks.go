@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -13,20 +14,6 @@ import (
 // untold is the finding where the recording tells too little to play the model.
 func untold(err error) judge.Finding {
 	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: err.Error()}
-}
-
-// within says whether a value lies between what all runs of the model did, or is so
-// much earlier or later. One that some runs never reached has no upper end.
-func within(sample mesh.Sample, value, early, late float64) bool {
-	low, high, bounded := rangeOf(sample)
-	return value >= low-early && (!bounded || value <= high+late)
-}
-
-func rangeOf(sample mesh.Sample) (low, high float64, bounded bool) {
-	if len(sample.Values) == 0 {
-		return math.Inf(1), math.Inf(1), true
-	}
-	return sample.Values[0], sample.Values[len(sample.Values)-1], sample.Missing == 0
 }
 
 // curve holds a series over the model's readings against the band of its runs.
@@ -61,18 +48,22 @@ func (c curve) Eval(set *series.Set) (judge.Finding, error) {
 	if len(observed) == 0 {
 		return untold(fmt.Errorf("%s has no value inside the window", c.series)), nil
 	}
-	out, err := c.replay.bands.Check(c.metric, observed)
+	return c.replay.weigh(func(bands *mesh.Bands) (judge.Finding, bool, error) { return c.hold(observed, bands) })
+}
+
+func (c curve) hold(observed []mesh.Observation, bands *mesh.Bands) (f judge.Finding, chance bool, err error) {
+	out, err := bands.Check(c.metric, observed)
 	if err != nil {
-		return judge.Finding{}, err
+		return f, false, err
 	}
 	at := c.replay.window.From + out.Worst.At
-	f := judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
+	f = judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
 	if !out.Inside {
-		f.Status, f.Why = c.replay.off(out.Chance, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.1f at most: %s where the model has %s (99.9 %% of its runs are at most %.2f and %.1f off)",
-			len(observed), out.Scatter, out.Distance, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), out.Tolerance.Scatter, out.Tolerance.Distance))
+		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.1f at most: %s where the model has %s (99.9 %% of its runs are at most %.2f and %.1f off)",
+			len(observed), out.Scatter, out.Distance, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), out.Tolerance.Scatter, out.Tolerance.Distance)
 	}
-	return f, nil
+	return f, out.Chance, nil
 }
 
 func (c curve) say(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
@@ -103,30 +94,40 @@ func (q quantity) Eval(set *series.Set) (judge.Finding, error) {
 	if err := q.replay.over(set); err != nil {
 		return untold(err), nil
 	}
-	sample := q.sample(q.replay.bands)
+	return q.replay.weigh(func(bands *mesh.Bands) (judge.Finding, bool, error) {
+		f, chance := q.hold(set, bands)
+		return f, chance, nil
+	})
+}
+
+func (q quantity) hold(set *series.Set, bands *mesh.Bands) (f judge.Finding, chance bool) {
+	sample := q.sample(bands)
 	value, missing, samples := q.observe(set)
 	from := q.begin(set)
-	least, most, bounded := rangeOf(sample)
+	least, most := sample.Usual()
 	model := fmt.Sprintf("between %s and %s", q.say(least-from), q.say(most-from))
 	switch {
-	case len(sample.Values) == 0:
-		model = "in none of the model's runs"
-	case !bounded:
-		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.say(least-from), sample.Missing, len(sample.Values)+sample.Missing)
+	case math.IsInf(least, 1):
+		model = "not by the end"
+	case math.IsInf(most, 1):
+		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.say(least-from), sample.Missing, bands.Runs)
 	}
-	f := judge.Finding{Status: judge.Held, Samples: samples, Observed: q.say(value - from)}
+	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.say(value-from))}
 	switch {
-	case missing != "" && sample.Missing > q.replay.bands.Runs/usual: // nor did it in some runs of the model
-		f.Observed = missing
+	case missing != "" && sample.Missing > bands.Runs/usual: // nor did it in some runs of the model
 	case missing != "":
-		f.Observed = missing
-		f.Status, f.Why = q.replay.off(sample.Missing > 0, "the model has it "+model)
-	case !within(sample, value, q.early, q.late):
+		f.Status, f.Why, chance = judge.Broken, "the model has it "+model, sample.Missing > 0
+	case !q.within(value, least, most):
+		f.Status, f.Why = judge.Broken, fmt.Sprintf("%s, and the model with the same replicas has it %s", f.Observed, model)
 		low, high := sample.Reach()
-		chance := value >= low-q.early && value <= high+q.late
-		f.Status, f.Why = q.replay.off(chance, fmt.Sprintf("%s, and in %d runs of the model with the same replicas it was %s", q.say(value-from), q.replay.bands.Runs, model))
+		chance = q.within(value, low, high)
 	}
-	return f, nil
+	return f, chance
+}
+
+// within says whether a value lies between two, or may have been seen early or late.
+func (q quantity) within(value, low, high float64) bool {
+	return value >= low-q.early && value <= high+q.late
 }
 
 // begin is when the step began, in seconds after the model's begin.
@@ -257,13 +258,12 @@ func (b back) Eval(set *series.Set) (judge.Finding, error) {
 		p, _ := s.At(at)
 		n[i] = p.Value.Num
 	}
-	out, err := b.replay.bands.Check(mesh.Connected, []mesh.Observation{{At: b.replay.bands.Plan.Readings[last], Value: n[1]}})
-	if err != nil {
-		return judge.Finding{}, err
-	}
-	f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
-	if n[1] < out.WorstBand.Mean && !out.Inside {
-		f.Status, f.Why = b.replay.off(out.Chance, fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean))
-	}
-	return f, nil
+	return b.replay.weigh(func(bands *mesh.Bands) (judge.Finding, bool, error) {
+		out, err := bands.Check(mesh.Connected, []mesh.Observation{{At: bands.Plan.Readings[last], Value: n[1]}})
+		f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
+		if n[1] < out.WorstBand.Mean && !out.Inside {
+			f.Status, f.Why = judge.Broken, fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
+		}
+		return f, out.Chance, err
+	})
 }

@@ -15,9 +15,12 @@ import (
 )
 
 const (
-	// runs of the model for one verdict: what lies beyond all of them happens to a
-	// run of the model once in five hundred.
+	// runs of the model for one verdict. They tell what is well inside and what is far outside,
+	// but not where 99.9 % end: that is their second largest, which for steady-rate was 3.7 to
+	// 3.9 standard deviations where 30,000 runs have 4.3.
 	runs = 1000
+	// closeRuns are played for what lies between: ten of them are beyond the limit.
+	closeRuns = 10_000
 	// seed of them, so that judging again gives the same bytes.
 	seed = 1
 	// lateness is by how much an event may be seen late: half of what is between two
@@ -41,6 +44,8 @@ type replay struct {
 	window series.Interval
 	bands  *mesh.Bands
 	err    error // the recording tells too little to play the model
+	// closer are the bands of closeRuns, played when they are first asked for.
+	closer func() (*mesh.Bands, error)
 }
 
 // over plays the model for a recording. The error says what the recording lacks.
@@ -79,16 +84,41 @@ func (r *replay) play(set *series.Set) error {
 	if err != nil {
 		return err
 	}
-	if r.bands, err = mesh.Simulate(context.Background(), plan, runs, seed); err != nil {
-		return err
+	r.closer = sync.OnceValues(func() (*mesh.Bands, error) { return simulate(plan, closeRuns) })
+	r.bands, err = simulate(plan, runs)
+	return err
+}
+
+func simulate(plan mesh.Plan, runs int) (*mesh.Bands, error) {
+	bands, err := mesh.Simulate(context.Background(), plan, runs, seed)
+	if err != nil {
+		return nil, err
 	}
-	r.bands.Timing = timing
-	return nil
+	bands.Timing = timing
+	return bands, nil
+}
+
+// A look holds what was recorded against runs of the model, and finds it held or broken. chance
+// says that it is broken by no more than a run of the model may be.
+type look func(*mesh.Bands) (f judge.Finding, chance bool, err error)
+
+// weigh takes a look, and a closer one where chance may be at fault.
+func (r *replay) weigh(at look) (judge.Finding, error) {
+	f, chance, err := at(r.bands)
+	if err == nil && f.Status == judge.Broken && chance {
+		if closer, tooMany := r.closer(); tooMany == nil { // else the first look stands
+			f, chance, err = at(closer)
+		}
+	}
+	if err == nil && f.Status == judge.Broken {
+		f.Status, f.Why = r.off(chance, f.Why)
+	}
+	return f, err
 }
 
 // off is what to say of a claim that the model does not bear out: that it is broken, unless
 // the machine was so slow that it may be at fault, or chance may be. A run has eight such claims,
-// so one or two runs in a hundred are outside of one of them although the model is right.
+// so up to one run in a hundred is outside of one of them although the model is right.
 func (r *replay) off(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {

@@ -69,7 +69,8 @@ type Bands struct {
 }
 
 // Simulate plays the plan often, with a seed of its own for each run. It needs at least
-// 100 runs for a band, and 1,000 for a tolerance, which is a quantile of 99.9 %.
+// 100 runs for a band. A tolerance is a quantile of 99.9 %: that of 1,000 runs lets twice as
+// many out as it should on average, that of 10,000 a tenth more.
 func Simulate(ctx context.Context, plan Plan, runs int, seed uint64) (*Bands, error) {
 	if runs < leastRuns {
 		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, leastRuns)

@@ -10,7 +10,7 @@ import (
 )
 
 // observe is a run of a plan as somebody would have read it.
-func observe(t *testing.T, plan Plan, seed uint64, m Metric) []Observation {
+func observe(t testing.TB, plan Plan, seed uint64, m Metric) []Observation {
 	t.Helper()
 	s, err := NewSimulator(plan)
 	if err != nil {
@@ -33,19 +33,15 @@ func TestOtherRunsAreInside(t *testing.T) {
 	plan.Readings = Every(2*time.Second, 100*time.Second)
 	b := simulate(t, plan, 500)
 	for _, m := range Metrics() {
-		tolerance, err := b.Tolerance(m, 0, 100*time.Second)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if tolerance.Readings != 51 || tolerance.FalseAlarm > 0.007 || tolerance.Scatter < 1 || tolerance.Scatter > 3 || tolerance.Distance < 2 {
-			t.Errorf("%s: %+v", m, tolerance)
-		}
 		alarms := 0
 		const others = 60
 		for seed := range uint64(others) {
 			outcome, err := b.Check(m, observe(t, plan, 1_000_000+seed, m))
 			if err != nil {
 				t.Fatal(err)
+			}
+			if tol := outcome.Tolerance; tol.Readings != 51 || tol.Scatter < 1 || tol.Scatter > 3 || tol.Distance < 2 {
+				t.Fatalf("%s: %+v", m, tol)
 			}
 			if !outcome.Inside {
 				alarms++
@@ -58,35 +54,42 @@ func TestOtherRunsAreInside(t *testing.T) {
 	}
 }
 
-// Of 20,000 other runs some are outside, and none by more than chance.
-func TestOtherRunsAreWithinReachOfChance(t *testing.T) {
+// Of 20,000 other runs none is outside by more than chance. The two limits of 10,000 runs let
+// two in a thousand out at most, which are 40 ± 11 here, and no fewer than one of them does, 20 ± 8.
+func TestHowManyOtherRunsAreOutside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
 	plan.Events, plan.Readings = nil, Every(time.Second, 10*time.Second)
-	b := simulate(t, plan, 1000)
-	others, err := Simulate(context.Background(), plan, 20_000, 1_000_000)
+	others, err := Simulate(t.Context(), plan, 20_000, 1_000_000)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range []Metric{CoV, Connects} {
-		readings := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}
-		bands, tolerance := b.tolerance(m, readings)
-		outside, beyond := 0, 0
-		for run := range others.Runs {
-			var observed []Observation
-			for _, i := range readings {
-				observed = append(observed, Observation{plan.Readings[i], float64(others.column(m, i)[run])})
+	for _, c := range []struct{ runs, least, most int }{{1000, 1, 200}, {10_000, 8, 60}} {
+		b := simulate(t, plan, c.runs)
+		for _, m := range []Metric{CoV, Connects} {
+			if outside, beyond := b.outside(m, others); outside < c.least || outside > c.most || beyond > 0 {
+				t.Errorf("%s, limits of %d runs: %d outside by chance, %d beyond it", m, c.runs, outside, beyond)
 			}
-			switch out := b.hold(m, observed, readings, bands, tolerance); {
-			case !out.Chance:
-				beyond++
-			case !out.Inside:
-				outside++
-			}
-		}
-		if outside == 0 || beyond > 0 {
-			t.Errorf("%s: %d outside by chance, %d beyond it", m, outside, beyond)
 		}
 	}
+}
+
+// outside counts other runs that are outside by chance, and beyond it, in the first ten readings.
+func (b *Bands) outside(m Metric, others *Bands) (outside, beyond int) {
+	readings := []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}
+	bands, tolerance := b.tolerance(m, readings)
+	for run := range others.Runs {
+		var observed []Observation
+		for _, i := range readings {
+			observed = append(observed, Observation{b.Plan.Readings[i], float64(others.column(m, i)[run])})
+		}
+		switch out := b.hold(m, observed, readings, bands, tolerance); {
+		case !out.Chance:
+			beyond++
+		case !out.Inside:
+			outside++
+		}
+	}
+	return outside, beyond
 }
 
 func TestAnotherFleetIsOutside(t *testing.T) {
@@ -135,9 +138,6 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 		if outcome, err := b.Check(c.metric, c.observed); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: %v, want an error with %q", outcome, err, c.want)
 		}
-	}
-	if _, err := b.Tolerance(CoV, time.Hour, 2*time.Hour); err == nil {
-		t.Error("a tolerance of no reading")
 	}
 	if b.Curve("cov") != nil {
 		t.Error("a curve of an unknown metric")
@@ -206,5 +206,31 @@ func TestSamples(t *testing.T) {
 	}
 	if s.Mean() != 2.5 || math.Abs(s.SD()-1.29099) > 1e-4 {
 		t.Errorf("mean %g, sd %g", s.Mean(), s.SD())
+	}
+}
+
+func TestUsual(t *testing.T) {
+	upTo := func(n int) (out []float64) {
+		for i := range n {
+			out = append(out, float64(i+1))
+		}
+		return out
+	}
+	never := math.Inf(1)
+	for name, c := range map[string]struct {
+		sample    Sample
+		low, high float64
+	}{
+		"of a thousand, all":                {Sample{upTo(1000), 0}, 1, 1000},
+		"of ten thousand, all but ten":      {Sample{upTo(10_000), 0}, 6, 9995},
+		"one of a thousand has no number":   {Sample{upTo(999), 1}, 1, never},
+		"five of ten thousand have none":    {Sample{upTo(9995), 5}, 6, 9995},
+		"six of ten thousand have none":     {Sample{upTo(9994), 6}, 6, never},
+		"only five of ten thousand have it": {Sample{upTo(5), 9995}, never, never},
+		"no run":                            {Sample{}, never, never},
+	} {
+		if low, high := c.sample.Usual(); low != c.low || high != c.high {
+			t.Errorf("%s: %g to %g, want %g to %g", name, low, high, c.low, c.high)
+		}
 	}
 }

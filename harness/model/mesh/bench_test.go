@@ -59,7 +59,7 @@ func BenchmarkBands(b *testing.B) {
 				for _, m := range Metrics() {
 					bands.Curve(m)
 				}
-				if _, err := bands.Tolerance(CoV, 0, bb.until); err != nil {
+				if _, err := bands.Check(CoV, observe(b, plan, 0, CoV)); err != nil {
 					b.Fatal(err)
 				}
 			}

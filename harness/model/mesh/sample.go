@@ -43,6 +43,20 @@ func (s Sample) Holds(x, share float64) bool {
 	return len(s.Values) > 0 && s.Rank(x) >= tail && 1-s.below(x) >= tail
 }
 
+// Usual is the range of the middle 99.9 % of the runs, which is all of fewer than 2,000. An end
+// that lies among the runs that have no number is +Inf.
+func (s Sample) Usual() (low, high float64) {
+	at := func(i int) float64 {
+		if i < 0 || i >= len(s.Values) {
+			return math.Inf(1)
+		}
+		return s.Values[i]
+	}
+	runs := len(s.Values) + s.Missing
+	rare := int(float64(runs) * (1 - coverage) / 2)
+	return at(rare), at(runs - 1 - rare)
+}
+
 // Reach is how far chance goes beyond the runs that have a number: of a thousand, a hundred
 // times as many would hardly have one outside. What lies between one run in ten and one in
 // a hundred is added twice, which is right of an exponential tail and too much of a normal

@@ -17,39 +17,12 @@ type Tolerance struct {
 	// throughout.
 	Scatter  float64
 	Distance float64 // 99.9 % are never farther from the mean, in standard deviations
-	// FalseAlarm is the share of the runs that break one or the other.
-	FalseAlarm float64
 
 	// How far chance takes each of the two, see Sample.Reach.
 	scatterReach, distanceReach float64
 }
 
-// Tolerance is that of the readings from one time to another, both included.
-func (b *Bands) Tolerance(m Metric, from, to time.Duration) (Tolerance, error) {
-	var readings []int
-	for i, at := range b.Plan.Readings {
-		if at >= from && at <= to {
-			readings = append(readings, i)
-		}
-	}
-	if err := b.usable(m, len(readings)); err != nil {
-		return Tolerance{}, err
-	}
-	_, tolerance := b.tolerance(m, readings)
-	return tolerance, nil
-}
-
-func (b *Bands) usable(m Metric, readings int) error {
-	switch {
-	case b.values[m] == nil:
-		return fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())
-	case readings == 0:
-		return fmt.Errorf("no reading of %s to judge", m)
-	}
-	return nil
-}
-
-// tolerance also returns the bands of the readings.
+// tolerance returns the bands of some readings, and their tolerance.
 func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	bands := make([]Band, len(readings))
 	scatter, farthest := make([]float64, b.Runs), make([]float64, b.Runs)
@@ -69,11 +42,6 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	out := Tolerance{Readings: len(readings)}
 	out.Scatter, out.scatterReach = limits(scatter)
 	out.Distance, out.distanceReach = limits(farthest)
-	for run := range scatter {
-		if scatter[run] > out.Scatter || farthest[run] > out.Distance {
-			out.FalseAlarm += 1 / float64(b.Runs)
-		}
-	}
 	return bands, out
 }
 
@@ -110,8 +78,11 @@ type Outcome struct {
 // the plan's readings: give the plan the times at which the fleet was really read. There
 // may be fewer; none at all is an error.
 func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
-	if err := b.usable(m, len(observed)); err != nil {
-		return Outcome{}, err
+	switch {
+	case b.values[m] == nil:
+		return Outcome{}, fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())
+	case len(observed) == 0:
+		return Outcome{}, fmt.Errorf("no reading of %s to judge", m)
 	}
 	readings := make([]int, len(observed))
 	for i, o := range observed {
