@@ -93,7 +93,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		if output == "text" {
 			key.Claims, key.changed = folded(key.Claims), scenario.Changed(s.Defaults(), params)
 			if a.verbose || len(p.Cells) <= report.Few { // it takes as long as some dozens of predictions
-				key.turns = scenario.Turns(s, in, prediction.Guards)
+				key.turns = scenario.Turns(s, in, prediction)
 			}
 		}
 		keys = append(keys, key)

@@ -82,12 +82,12 @@ func changed(h recording.Header) []string {
 }
 
 // turns are the parameters on which it hangs whether a recording's guards are safe.
-func turns(h recording.Header, guards []judge.Guard) []judge.Turn {
+func turns(h recording.Header, now judge.Prediction) []judge.Turn {
 	s, in, err := asked(h)
 	if err != nil {
 		return nil
 	}
-	return scenario.Turns(s, in, guards)
+	return scenario.Turns(s, in, now)
 }
 
 // Judge judges the recording in a run directory. It is the only way to a
@@ -132,7 +132,7 @@ func judgeStream(in io.Reader, predict Predict) (report.Run, error) {
 	}
 	return report.Run{
 		Header: r.Header, Verdict: verdict, Changed: changed(r.Header), Prediction: prediction, Set: set,
-		Turns: sync.OnceValue(func() []judge.Turn { return turns(r.Header, prediction.Guards) }), // a page and a text want them
+		Turns: sync.OnceValue(func() []judge.Turn { return turns(r.Header, prediction) }), // a page and a text want them
 	}, nil
 }
 

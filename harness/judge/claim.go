@@ -68,6 +68,8 @@ type Prediction struct {
 	// Notes are caveats that belong into every report of it, such as a version
 	// that no model group covers.
 	Notes []string
+	// InVain is how many moves of a script find nothing to act on.
+	InVain int
 	// Definitions are the series that claims, guards and charts read.
 	Definitions []series.Definition
 	// Computed makes further series of a recording, such as what a model has that was

@@ -250,7 +250,7 @@ func TestTurnsAreWhatTheModelAnswersOtherwise(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, turn := range scenario.Turns(leaky{}, in, now.Guards) {
+			for _, turn := range scenario.Turns(leaky{}, in, now) {
 				got = append(got, turn.String())
 			}
 			if !reflect.DeepEqual(got, c.want) {

@@ -13,8 +13,9 @@ import (
 
 // Turns finds the parameters on which hangs whether guards are safe. It asks the model
 // again with one parameter at a time at other values, those that the scenario refuses
-// left out. Guards are those that it predicts as things are.
-func Turns(s Scenario, in Input, guards []judge.Guard) []judge.Turn {
+// left out, and those with which more of a script is in vain: what does not happen is not
+// made safe. now is what it predicts as things are.
+func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
 	tried := Variants(s.Defaults(), in.Params)
 	found := make([][]judge.Turn, len(tried))
 	var all sync.WaitGroup
@@ -22,14 +23,14 @@ func Turns(s Scenario, in Input, guards []judge.Guard) []judge.Turn {
 		all.Go(func() {
 			with := in
 			with.Params = v.Params
-			if p, err := Ask(s, with); err == nil {
-				found[i] = v.turns(guards, p.Guards)
+			if p, err := Ask(s, with); err == nil && p.InVain <= now.InVain {
+				found[i] = v.turns(now.Guards, p.Guards)
 			}
 		})
 	}
 	all.Wait()
 	var out []judge.Turn
-	for _, g := range guards {
+	for _, g := range now.Guards {
 		said := map[string]bool{} // one value of a parameter is enough
 		for _, t := range slices.Concat(found...) {
 			if t.Guard == g.ID && !said[t.Param] {

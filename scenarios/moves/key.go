@@ -20,7 +20,7 @@ func (p *Plan) Predict(limits map[string]float64) judge.Prediction {
 
 // answer adds claims and guards.
 func (p *Plan) answer(out judge.Prediction, limits map[string]float64) judge.Prediction {
-	out.Guards = p.Guarded(limits)
+	out.Guards, out.InVain = p.Guarded(limits), p.InVain
 	if p.Ask != nil {
 		p.Ask(&out)
 	} else {

@@ -31,6 +31,8 @@ type Plan struct {
 	// Guards are those that nobody has to ask for.
 	Guards Guards
 	Notes  []string
+	// InVain is how many moves of a script find nothing to act on.
+	InVain int
 	// Refused is why the course that the parameters take is none to run.
 	Refused error
 

@@ -33,6 +33,8 @@ type Course struct {
 	pace pace
 	// notes are what somebody who wrote the script may not have thought of.
 	notes []string
+	// vain is how many moves found nothing to act on.
+	vain int
 	// at is the move under way, refused why the first one cannot be played, nil if all can.
 	at      Leg
 	refused error
@@ -249,6 +251,12 @@ func (c *Course) note(format string, args ...any) {
 		return
 	}
 	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.player.Title)+fmt.Sprintf(format, args...))
+}
+
+// inVain notes a move that finds nothing to act on.
+func (c *Course) inVain(format string, args ...any) {
+	c.vain++
+	c.note(format, args...)
 }
 
 // Freeze lets no more pods be ready than there are, so that those to come are so one by one.

@@ -78,14 +78,14 @@ func (c *Course) command(move Move) {
 	case DropWeight:
 		steps, ok := WithoutLastWeight(c.steps)
 		if !ok {
-			c.note("no step sets a weight, so nothing happens")
+			c.inVain("no step sets a weight, so nothing happens")
 			return
 		}
 		c.edit(steps)
 	case RollBack:
 		version, ok := rollouts.UndoTarget(c.Machine().World().Sets, move.Revision)
 		if !ok {
-			c.note("there is no version to go back to, so nothing happens")
+			c.inVain("there is no version to go back to, so nothing happens")
 			return
 		}
 		c.deploy(version)
@@ -103,18 +103,18 @@ func (c *Course) send(word string) {
 		}
 	case Abort, PromoteFull, SkipStep, SkipAll:
 		if status.Stable == status.Current {
-			c.note("no update is under way then%s", c.overtaken())
+			c.inVain("no update is under way then%s", c.overtaken())
 		}
 	case Pass, Fail:
 		if !c.Machine().Analysing() {
-			c.note("no analysis runs then%s", c.overtaken())
+			c.inVain("no analysis runs then%s", c.overtaken())
 		}
 	case Unpin:
 		c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
 		c.refuseIf(c.given.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s", c.given.Routing)
 	case Retry:
 		if !status.Abort {
-			c.note("nothing is aborted then")
+			c.inVain("nothing is aborted then")
 		}
 	}
 	c.do(rollouts.Do(cmp.Or(acts[word], rollouts.Act(word))))
@@ -173,7 +173,7 @@ func (c *Course) apply() {
 	}
 	switch c.made - made {
 	case 0:
-		c.note("the Rollout is as the manifest has it, so nothing happens")
+		c.inVain("the Rollout is as the manifest has it, so nothing happens")
 	case 1:
 	default:
 		c.note("it differs in more than one field; they are written one after the other")
@@ -195,7 +195,7 @@ func (c *Course) version(role string) string {
 func (c *Course) lose(pods Pods) {
 	rs, ok := c.Machine().ReplicaSet(c.version(pods.Of))
 	if !ok || rs.Available == 0 {
-		c.note("there is no ready pod of a %s version then%s", pods.Of, c.overtaken())
+		c.inVain("there is no ready pod of a %s version then%s", pods.Of, c.overtaken())
 		return
 	}
 	n := min(pods.Pods, rs.Available)
@@ -215,7 +215,7 @@ func (c *Course) regain(pods Pods) {
 	version := c.version(pods.Of)
 	switch {
 	case c.lost[version] == 0:
-		c.note("no pod of a %s version is lost then", pods.Of)
+		c.inVain("no pod of a %s version is lost then", pods.Of)
 	case pods.Pods == 0:
 		c.miss(version, 0)
 	default:

@@ -239,3 +239,19 @@ func FuzzMove(f *testing.F) {
 		}
 	})
 }
+
+// Without the second pause the update is over before a pod can be lost, which makes nothing safe.
+func TestNoHintIsSafeBecauseTheScriptIsInVain(t *testing.T) {
+	t.Parallel()
+	const script = `replicas: 12, script: [update, promote, lose 3 canary, abort, retry]`
+	if over := predict(t, `{steps: [10, pause forever, 25], `+script+`}`, "v1.8.2"); over.InVain != 3 {
+		t.Errorf("%d moves are in vain after the update is over, want 3", over.InVain)
+	}
+	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
+	in := scenario.Input{Params: with(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"}, On: cluster.Offered(cluster.Embedded)}
+	for _, turn := range scenario.Turns(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
+		if turn.Then == "[10, pause forever, 25]" {
+			t.Errorf("%+v", turn)
+		}
+	}
+}

@@ -142,7 +142,7 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 func (p *Params) planOf(c *Course, releases ...string) *moves.Plan {
 	plan := moves.NewPlan(c.player.Play(), p.Quiet, releases...)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	plan.Own = p.Subject
+	plan.Own, plan.InVain = p.Subject, c.vain
 	if p.Found != nil {
 		plan.Hashes, plan.OnlyRoute = p.Found.Hashes, p.Found.Route
 	}
