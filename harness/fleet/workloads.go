@@ -27,18 +27,23 @@ var own = []struct{ kind, group string }{
 	{"HorizontalPodAutoscaler", "autoscaling"},
 }
 
-// ReadWorkloads reads as Read does. The error is for a path that cannot be read or has no
-// such object.
+// ReadWorkloads reads as Read does. The error is for a path that cannot be read or has
+// nothing that makes pods.
 func ReadWorkloads(path, namespace string) (*Workloads, error) {
 	found, err := find(path)
 	if err != nil {
 		return nil, err
 	}
 	out := workloadsOf(found.Objects, namespace)
-	if out.Problems = append(found.Problems, out.Problems...); len(out.Objects) == 0 {
+	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
 		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s", (&Fleet{Problems: out.Problems}).first())
 	}
 	return out, nil
+}
+
+func makesPods(o Object) bool {
+	group := o.GroupVersionKind().Group
+	return group == "apps" || group == "batch"
 }
 
 // WorkloadsOf are objects that were made and not read.

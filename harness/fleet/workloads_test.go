@@ -65,10 +65,12 @@ metadata: {name: shop}
 func TestAFileWithoutWorkloadsSaysSo(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "none.yaml")
-	if err := os.WriteFile(file, []byte("kind: Secret\napiVersion: v1\nmetadata: {name: a}\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := fleet.ReadWorkloads(file, ""); err == nil || !strings.Contains(err.Error(), "there is no Deployment") {
-		t.Errorf("error %v", err)
+	for _, kind := range []string{"Secret", "Service"} {
+		if err := os.WriteFile(file, []byte("kind: "+kind+"\napiVersion: v1\nmetadata: {name: a}\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := fleet.ReadWorkloads(file, ""); err == nil || !strings.Contains(err.Error(), "there is no Deployment") {
+			t.Errorf("of a %s: error %v", kind, err)
+		}
 	}
 }

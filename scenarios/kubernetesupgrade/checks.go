@@ -29,8 +29,14 @@ func named(names []string) string {
 // loaded: everything could be read and was taken by the API server.
 type loaded struct{ key }
 
-func (loaded) Predicted() string { return "everything" }
-func (loaded) Series() []string  { return []string{seriesRejected} }
+func (c loaded) Predicted() string {
+	if n := len(c.Inventory.Problems); n > 0 {
+		return fmt.Sprintf("all but %d", n)
+	}
+	return "everything"
+}
+
+func (loaded) Series() []string { return []string{seriesRejected} }
 
 func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(series.Window{From: stepDeploy, To: stepDeploy})
