@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/istiodrestart"
 )
 
 func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
@@ -22,6 +23,32 @@ func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), "quiet: 999ms is too short") {
 			t.Errorf("%s: %v", s.Name(), err)
+		}
+	}
+}
+
+func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, value, want string
+		recorded          bool // a recording may have it
+	}{
+		{"requestLimit", "-1", "requestLimit: -1 is too small, expected 0 to 10000", true},
+		{"requestLimit", "10000.5", "requestLimit: 10000.5 is too large, expected 0 to 10000", true},
+		{"requestLimit", "0.001", "requestLimit: at 0.001 a second 4 replicas take more than an hour", true},
+		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
+		{"replicas", "0", "replicas: 0 is too small", false},
+	} {
+		s := istiodrestart.Scenario{}
+		params, err := scenario.With(s.Defaults(), c.name, []byte(c.value))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := scenario.Ask(s, scenario.Input{Params: params}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("%s=%s: %v", c.name, c.value, err)
+		}
+		if err := scenario.CheckRecorded(params); (err == nil) != c.recorded {
+			t.Errorf("%s=%s in a recording: %v", c.name, c.value, err)
 		}
 	}
 }

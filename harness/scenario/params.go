@@ -95,14 +95,14 @@ func With(params any, name string, value []byte) (any, error) {
 // CheckBounds holds every field against its min, max and enum tags.
 func CheckBounds(params any) error { return checkFields(params, true) }
 
-// CheckRecorded is CheckBounds but for durations. They have passed already, and what was
-// once allowed and is too short to tell anything is for the claims to say.
+// CheckRecorded is CheckBounds but for durations and rates, of which recordings have others.
+// They have been played already, and what is too short to tell anything is for the claims to say.
 func CheckRecorded(params any) error { return checkFields(params, false) }
 
-func checkFields(params any, durations bool) error {
+func checkFields(params any, all bool) error {
 	value := reflect.Indirect(reflect.ValueOf(params))
 	for _, f := range fields(value.Type()) {
-		if isDuration(f.Type) && !durations {
+		if !all && (isDuration(f.Type) || f.Type.Kind() == reflect.Float64) {
 			continue
 		}
 		if err := checkField(f, value.FieldByIndex(f.Index)); err != nil {
@@ -131,11 +131,12 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 	if isDuration(f.Type) {
 		small, large = "short", "long"
 	}
-	if v.CanInt() {
-		if low, ok := limit(f, "min"); ok && v.Int() < low {
+	if v.CanInt() || v.CanFloat() {
+		n := v.Convert(reflect.TypeFor[float64]()).Float()
+		if low, ok := limit(f, "min"); ok && n < float64(low) {
 			return Refuse(name, "%v is too %s, expected %s", v, small, bounds(f))
 		}
-		if high, ok := limit(f, "max"); ok && v.Int() > high {
+		if high, ok := limit(f, "max"); ok && n > float64(high) {
 			return Refuse(name, "%v is too %s, expected %s", v, large, bounds(f))
 		}
 	}

@@ -343,7 +343,7 @@ func (a *account) replica(t time.Duration, e *recording.Replica) {
 			delete(a.ready, e.Name)
 			r.Ready[len(r.Ready)-1].To = t
 		}
-		c.unready = e.Name
+		c.unready, c.hangs = e.Name, e.How == "SIGSTOP"
 		if e.Event == recording.ReplicaGone {
 			r.Gone, r.gone = t, true
 		}

@@ -36,7 +36,7 @@ type FleetState struct {
 	Span time.Duration
 
 	connections map[string]int // by replica, without zeros
-	ready       map[string]bool
+	ready, hung map[string]bool
 }
 
 // FleetEvents counts what happened to connections.
@@ -62,8 +62,15 @@ func (s *FleetState) Connections(replica string) int { return s.connections[repl
 // Ready is how many replicas are Ready.
 func (s *FleetState) Ready() int { return len(s.ready) }
 
-// Without is how many proxies have no control plane.
-func (s *FleetState) Without() int { return s.Proxies - s.Open }
+// Without is how many proxies have no control plane: no connection, or one to a replica
+// that hangs.
+func (s *FleetState) Without() int {
+	n := s.Proxies - s.Open
+	for name := range s.hung {
+		n += s.connections[name]
+	}
+	return n
+}
 
 // Unplaced is how many connections are open to no Ready replica: to one that does
 // not accept any more, that is gone without a sign of it, or that is not known.
@@ -114,6 +121,8 @@ type change struct {
 	replica       string
 	// ready and unready name a replica that became so.
 	ready, unready string
+	// hangs: the one that became unready keeps its connections, and serves none.
+	hangs bool
 }
 
 func (s *FleetState) apply(c *change) {
@@ -125,6 +134,10 @@ func (s *FleetState) apply(c *change) {
 	s.Last.add(c.kind, 1)
 	if c.ready != "" {
 		s.ready[c.ready] = true
+		delete(s.hung, c.ready)
+	}
+	if c.hangs {
+		s.hung[c.unready] = true
 	}
 	delete(s.ready, c.unready)
 }
@@ -165,7 +178,7 @@ type fleetWay struct{ over, every time.Duration }
 
 func (b *builder) walk(way fleetWay, readers []int, changes []change) {
 	w := walker{builder: b, readers: readers, holes: make([]*Point, len(readers))}
-	w.state = FleetState{Span: max(way.over, way.every), connections: map[string]int{}, ready: map[string]bool{}}
+	w.state = FleetState{Span: max(way.over, way.every), connections: map[string]int{}, ready: map[string]bool{}, hung: map[string]bool{}}
 	if way.every > 0 {
 		w.intervals(way.every, changes)
 	} else {

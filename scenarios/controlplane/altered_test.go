@@ -57,6 +57,16 @@ func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
 	}
 }
 
+// Two of six replicas were stopped: a third of the proxies keep a connection on which nobody answers.
+func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
+	t.Parallel()
+	v := doctored.Load(t, "../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
+	g := v.Guards[0]
+	if g.ID != controlplane.WithoutGuard || g.Status != judge.Broken || *g.Worst < 25 || *g.Expected < 25 {
+		t.Errorf("%+v", g)
+	}
+}
+
 // without leaves a proxy's events out from the first that is chosen on, up to its end.
 func without(tp *doctored.Tape, chosen func(c *recording.Connection) bool) {
 	gone, replica := map[string]bool{}, map[string]string{}

@@ -60,8 +60,8 @@ func (c curve) hold(observed []mesh.Observation, bands *mesh.Bands) (f judge.Fin
 	f = judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
 	if !out.Inside {
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.1f at most: %s where the model has %s (99.9 %% of its runs are at most %.2f and %.1f off)",
-			len(observed), out.Scatter, out.Distance, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), out.Tolerance.Scatter, out.Tolerance.Distance)
+		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
+			len(observed), out.Scatter, out.Distance, c.series, c.say(out.Worst.Value), c.say(out.WorstBand.Mean), bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
 	}
 	return f, out.Chance, nil
 }
@@ -235,11 +235,11 @@ func (r *replay) leaving(fleet *series.Fleet, c *series.Connection) bool {
 // back: at the end of the watch every proxy has a connection, to a replica that is
 // Ready.
 type back struct {
-	replay  *replay
-	proxies int
+	replay    *replay
+	predicted string
 }
 
-func (b back) Predicted() string { return fmt.Sprintf("%d connected", b.proxies) }
+func (b back) Predicted() string { return b.predicted }
 func (b back) Series() []string  { return []string{series.ProxiesName, series.ConnectedName} }
 
 // Eval allows for those that are just between two connections.

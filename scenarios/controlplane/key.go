@@ -43,7 +43,8 @@ func NewKey(f Fleet, in scenario.Input) Key {
 // Prediction has what every scenario says, with the connections there are at the
 // end. Claims of the stimulus go between: see the methods.
 func (k Key) Prediction(limits map[string]float64, n Nominal) judge.Prediction {
-	notes := []string{"The judge plays the model with the times at which replicas really were Ready: those are the machine's."}
+	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
+		"but against the model played with the times that were recorded: those are the machine's.", Start)}
 	if k.led != nil {
 		notes = append(notes, "And with the rules that kube-proxy wrote, and when it wrote them: they lead connections, and are behind.")
 	}
@@ -148,9 +149,9 @@ func (k Key) Outages(typical, last string) []judge.Claim {
 }
 
 // Back: every proxy has a control plane at the end.
-func (k Key) Back(proxies int) judge.Claim {
+func (k Key) Back(n Nominal) judge.Claim {
 	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections", Basis: basis(mesh.RuleSteadyRate),
-		Check: back{k.replay, proxies}}
+		Check: back{k.replay, n.BackText()}}
 }
 
 func basis(rules ...mesh.Rule) []string {

@@ -101,7 +101,7 @@ func (n Nominal) span(s mesh.Sample, from time.Duration) string {
 
 // SpreadText is the course of the CoV: what it is at its peak, and when.
 func (n Nominal) SpreadText() string {
-	peak, at := 0.0, time.Duration(0)
+	peak, at := 0.0, n.before
 	for _, b := range n.bands.Curve(mesh.CoV) {
 		if b.At >= n.before && b.Median > peak {
 			peak, at = b.Median, b.At
@@ -113,13 +113,25 @@ func (n Nominal) SpreadText() string {
 // RateText is the most connections that begin in one second, in most runs, and when,
 // after the orphans have landed.
 func (n Nominal) RateText(wave time.Duration) string {
-	peak, at := 0.0, time.Duration(0)
+	peak, at := 0.0, n.before
 	for _, b := range n.bands.Curve(mesh.Connects) {
 		if b.At >= n.before+wave && b.Median > peak {
 			peak, at = b.Median, b.At
 		}
 	}
+	if peak == 0 {
+		return fmt.Sprintf("%.1f 1/s, no echo", n.Fleet().ReconnectRate())
+	}
 	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.Fleet().ReconnectRate(), peak, (at - n.before).Round(time.Second))
+}
+
+// BackText is how many proxies are connected at the end.
+func (n Nominal) BackText() string {
+	all := n.Fleet().Connections
+	if unserved, _ := n.bands.Unserved.Quantile(0.5); unserved > 0 {
+		return fmt.Sprintf("fewer than %d: the request limit keeps some out", all)
+	}
+	return fmt.Sprintf("%d connected", all)
 }
 
 // Table is the course of the model's fleet for people.

@@ -23,8 +23,8 @@ type Fleet struct {
 	CloseOnGoAway bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
 	Start         string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
 	RequestLimit  float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
-	Steady        scenario.Duration `json:"steady" doc:"how long the fleet is watched before anything is done to it"`
-	Watch         scenario.Duration `json:"watch" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
+	Steady        scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"` // the judge keeps the readings of 7 h
+	Watch         scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
 }
 
 // DefaultFleet is small and fast: half a minute of age is as short as makes the
@@ -89,6 +89,9 @@ func (f Fleet) ramp() time.Duration {
 func (f Fleet) Check() error {
 	if f.Start == Together && f.Steady.Std() >= f.Lifetime().Shortest() {
 		return scenario.Refuse("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
+	}
+	if least := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.Limit() < least {
+		return scenario.Refuse("requestLimit", "at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g", f.Limit(), f.Replicas, f.Connections, least)
 	}
 	if f.Connections < 2*f.Replicas {
 		return scenario.Refuse("connections", "%d on %d replicas are less than two each: how even they are says nothing", f.Connections, f.Replicas)

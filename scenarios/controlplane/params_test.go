@@ -27,3 +27,32 @@ func TestProxiesBeginAsUnevenAsChanceMakesThem(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatIsPredictedOfUnusualFleets(t *testing.T) {
+	t.Parallel()
+	replaced := func(n int) []mesh.Event {
+		return append(mesh.Leave(0, mesh.Cut(), mesh.First(n)...), mesh.Ready(mesh.Spaced(n, Start, Start)...)...)
+	}
+	typical := func(n Nominal) string { text, _ := n.OutageTexts(); return text }
+	for name, c := range map[string]struct {
+		replicas int
+		limit    float64
+		text     func(Nominal) string
+		want     string
+	}{
+		"all come back":                 {4, 0, Nominal.BackText, "300 connected"},
+		"fewer are admitted than end":   {4, 1, Nominal.BackText, "fewer than 300: the request limit keeps some out"},
+		"half are never admitted":       {4, 0.1, typical, "never"},
+		"one replica is always as even": {1, 0, Nominal.SpreadText, "up to 0 % after 0s, then to 0 %"},
+	} {
+		f := DefaultFleet(c.replicas, 300)
+		f.RequestLimit = c.limit
+		n, err := f.Nominal(replaced(c.replicas))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.text(n); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -57,11 +57,12 @@ func (f Fleet) Script(ctx context.Context, st *stage.Stage, s Stimulus) error {
 	return cp.Disconnect(ctx)
 }
 
-// Expected is how long the script takes if the replicas take what is nominal.
+// Expected is how long the script takes if the replicas take what is nominal. Of the ramp, which
+// is seconds, half is left out: the estimate is in the hash of a plan, which pipelines pin.
 func (f Fleet) Expected(settled time.Duration) time.Duration {
 	watch := f.Watch.Std()
 	if watch == 0 {
 		watch = settled + margin
 	}
-	return 2*Start + max(f.ramp(), f.admission()) + f.Steady.Std() + Start + watch
+	return 2*Start + f.admission() + f.Steady.Std() + Start + watch
 }

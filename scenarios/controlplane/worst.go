@@ -34,7 +34,7 @@ func worstOf(plan mesh.Plan, from time.Duration) (worst, error) {
 		s.Run(seed+uint64(run), &path)
 		for _, r := range path.Readings {
 			if all := r.Connected + r.Hanging + r.Waiting; r.At >= from && all > 0 {
-				without[run] = max(without[run], 100*float64(r.Waiting)/float64(all))
+				without[run] = max(without[run], 100*float64(r.Waiting+r.Hanging)/float64(all))
 				hottest[run] = max(hottest[run], r.MaxOverMean)
 			}
 		}

@@ -48,7 +48,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		},
 		k.Spread(StepStorm, n.SpreadText(), mesh.RuleScaleOut, mesh.RulePlateau),
 		k.Reconnects(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.Fleet().ReconnectRate()), mesh.RuleSteadyRate),
-		k.Back(p.Connections))
+		k.Back(n))
 	out.Notes = slices.Concat(out.Notes, a.Notes(stub, known))
 	out.Definitions = slices.Concat(out.Definitions, autoscaled.Definitions(autoscaled.Counted), []series.Definition{{
 		Name: seriesWanted, Doc: "spec.replicas as the autoscaler writes it", Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {

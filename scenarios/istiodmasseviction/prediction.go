@@ -28,7 +28,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.Even(StepEvict, n.EvenText(), mesh.RuleHardEnd),
 	)
 	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
-	out.Claims = append(out.Claims, k.Back(p.Connections))
+	out.Claims = append(out.Claims, k.Back(n))
 	if p.How == Evict && in.On.Has(cluster.Kubelet) {
 		p.budget(&out)
 	}

@@ -30,7 +30,7 @@ type Params struct {
 	controlplane.Fleet
 	Evict         int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
 	How           string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
-	ReplacedAfter scenario.Duration `json:"replacedAfter" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
+	ReplacedAfter scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
 }
 
 // StepEvict is the stimulus.

@@ -126,7 +126,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.Reconnects(StepRestart, n.RateText(p.Lifetime().Shortest()), mesh.RuleTerm, mesh.RuleEcho),
 		k.Even(StepRestart, n.EvenText(), mesh.RuleHardEnd))
 	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
-	out.Claims = append(out.Claims, k.Back(p.Connections))
+	out.Claims = append(out.Claims, k.Back(n))
 	out.Tables = []judge.Table{p.laws(), n.Table("the fleet after the restart")}
 	return out, nil
 }

@@ -21,7 +21,7 @@ type Params struct {
 	controlplane.Fleet
 	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
 	Grow     int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
-	GrowOver scenario.Duration `json:"growOver" doc:"over how long they come, evenly"`
+	GrowOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
 }
 
 // StepScale is the stimulus.
@@ -94,7 +94,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.Spread(StepScale, n.SpreadText(), mesh.RuleScaleOut, mesh.RuleHardEnd, mesh.RuleGrowth),
 		k.Reconnects(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.Fleet().ReconnectRate()), mesh.RuleSteadyRate),
 		k.Even(StepScale, n.EvenText(), mesh.RuleHardEnd),
-		k.Back(p.Connections+p.Grow))
+		k.Back(n))
 	out.Tables = []judge.Table{p.laws(), n.Table("the fleet after the scale-out")}
 	return out, nil
 }

@@ -60,7 +60,7 @@ type Bands struct {
 	Connects      Sample // streams made after 0
 	Refusals      Sample
 	Unserved      Sample // orphans without a replica at the last reading
-	OutageMedian  Sample // seconds without a replica, of the orphans of a run that were served again
+	OutageMedian  Sample // seconds without a replica, of the orphans of a run; missing where half are not served again
 	OutageP99     Sample // seconds, 99th percentile of the same
 	OutageHighest Sample // seconds; missing as LastOrphan
 
@@ -131,9 +131,13 @@ func (t *totals) add(path *Path) {
 		return
 	}
 	t.outages = sortedCopy(t.outages, path.Outages)
-	last := float64(len(t.outages) - 1)
-	t.median = append(t.median, quantile(t.outages, 0.5*last))
-	t.p99 = append(t.p99, quantile(t.outages, 0.99*last))
+	orphans := Sample{t.outages, path.Unserved}
+	if median, ok := orphans.Quantile(0.5); ok {
+		t.median = append(t.median, median)
+	}
+	if p99, ok := orphans.Quantile(0.99); ok {
+		t.p99 = append(t.p99, p99)
+	}
 	if at, ok := path.LastOrphan(); ok {
 		t.lastOrphan = append(t.lastOrphan, at.Seconds())
 		t.highest = append(t.highest, t.outages[len(t.outages)-1])
