@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -77,6 +78,7 @@ func TestCluster(t *testing.T) {
 	t.Run("NobodyIsAnonymous", func(t *testing.T) { checkAnonymous(t, c) })
 	t.Run("GateDecidesReadiness", func(t *testing.T) { checkGate(t, c) })
 	t.Run("PodWithoutGateIsReady", func(t *testing.T) { checkUngated(t, c) })
+	t.Run("DeletionsThatAreCutOffEnd", func(t *testing.T) { checkCutOff(t, c) })
 	t.Run("APIServerRestart", func(t *testing.T) { checkRestart(t, c) })
 	t.Run("ControllerManagerRestart", func(t *testing.T) { checkManagerRestart(t, c) })
 	t.Run("RestartIsRefused", func(t *testing.T) { checkRefusedRestarts(t, c) })
@@ -347,6 +349,28 @@ func checkUngated(t *testing.T, c *Cluster) {
 	if len(ips) != 50 || len(nodes) != defaultNodes {
 		t.Errorf("%d addresses on %d nodes", len(ips), len(nodes))
 	}
+}
+
+// checkCutOff hangs up at all instants of a deletion, as a controller manager does that is killed.
+func checkCutOff(t *testing.T, c *Cluster) {
+	const pods = 100
+	client, d := clientOf(t, c), deployment("cut", pods, false)
+	d.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64)
+	mustDeploy(t, client, d)
+	await.Until(t, "all available", func() bool { return available(t, client, "cut") == pods })
+	patience := 5 * time.Millisecond
+	for _, pod := range podsOf(t, client, "cut") {
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		if err := client.CoreV1().Pods("default").Delete(ctx, pod.Name, metav1.DeleteOptions{}); err != nil {
+			patience += patience / 4 // so it stays about what a deletion takes on this machine
+		} else {
+			patience /= 2
+		}
+		cancel()
+	}
+	await.Until(t, "no pod terminates", func() bool {
+		return !slices.ContainsFunc(podsOf(t, client, "cut"), func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
+	})
 }
 
 func checkRestart(t *testing.T, c *Cluster) {

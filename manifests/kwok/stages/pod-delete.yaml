@@ -1,8 +1,6 @@
 # After kustomize/stage/pod/fast/pod-delete.yaml of kwok v0.8.0. Deletes at once, with grace period 0, or after
 # what the annotation reckon.dev/linger says ("5s"): a pod that takes its time to terminate. Finalizers of
-# others are respected. A pod whose grace period is 0 already is the API server's to delete, which it does at once
-# (k8s.io/apiserver/pkg/registry/generic/registry/store.go, errDeleteNow); kwok deletes by name and without a UID,
-# and in a StatefulSet would hit the pod that has the name by then.
+# others are respected. A pod whose grace period is 0 already is the API server's to delete: see pod-left-over.yaml.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
