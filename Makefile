@@ -128,6 +128,7 @@ baselines-rollouts: build
 	  $(RECKON) run $$drill --parallel 4 --results bin/baselines || exit 1; done
 	$(KEEP)
 
+# These compare Kubernetes versions (results/kubernetes.yaml). All others run on the default.
 baselines-kubernetes: build
 	rm -rf bin/baselines
 	for version in v1.37.2 v1.34.2; do \

@@ -6,7 +6,7 @@ metadata:
   name: applies
   summary: an apply over an autoscaler's replicas, and over StatefulSets under one budget
 spec:
-  cluster: {provider: embedded, kubernetes: v1.34.3}
+  cluster: {provider: embedded}
   parallel: 2
   scenarios:
   - name: autoscaled-apply

@@ -6,7 +6,7 @@ metadata:
   name: autoscaled-update
   summary: an update under an autoscaler, at the target, inside and outside of its tolerance
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - {name: autoscaled-update, label: at the target}
   - name: autoscaled-update

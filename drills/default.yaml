@@ -6,7 +6,7 @@ metadata:
   name: default
   summary: a rollback inside rollbackWindow on Argo Rollouts v1.8.2, and a restart of a one-replica Deployment
 spec:
-  cluster: {provider: embedded, kubernetes: v1.34.3}
+  cluster: {provider: embedded}
   parallel: 2
   scenarios:
   - name: rollback-window

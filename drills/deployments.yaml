@@ -8,7 +8,7 @@ metadata:
   name: deployments
   summary: the fences at many sizes and strategies, scaling, rollover, a stall; restarts, revisions, a StatefulSet, evictions
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 8
   scenarios:
   # Long cells first, so that none of them is left over at the end.

@@ -5,7 +5,7 @@ metadata:
   name: evictions
   summary: evictions and drains against PodDisruptionBudgets, 14 cells
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 5
   scenarios:
   - {name: eviction, label: defaults}

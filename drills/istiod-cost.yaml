@@ -7,7 +7,7 @@ metadata:
   name: istiod-cost
   summary: memory and CPU of one istiod with up to 400 proxies and 8,000 endpoints, after a slow ramp, a full push and a burst
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - name: istiod-cost
     label: grid

@@ -6,7 +6,7 @@ metadata:
   name: istiod-incident-15m
   summary: 19 of 24 istiods gone with 862 proxies, at the incident's own age of 15 minutes (takes 25 minutes)
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - {name: istiod-mass-eviction, label: real time, params: {replicas: 24, connections: 862, evict: 19, how: kill, replacedAfter: 25s, connectionAge: 15m}}
   gate: {claims: fail, guards: report}

@@ -8,7 +8,7 @@ metadata:
   name: istiod-incident
   summary: 20 of 24 istiods gone at once with 862 proxies, with the usual request limit and with one of two a second
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - {name: istiod-mass-eviction, label: the usual limit, params: {replicas: 24, connections: 862, evict: 20, how: kill, replacedAfter: 20s, connectionAge: 60s}}
   - {name: istiod-mass-eviction, label: two a second, params: {replicas: 24, connections: 862, evict: 20, how: kill, replacedAfter: 20s, connectionAge: 60s, requestLimit: 2}}

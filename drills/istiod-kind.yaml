@@ -7,7 +7,7 @@ metadata:
   name: istiod-kind
   summary: istiod's pods are evicted, scaled and restarted, with proxies that kube-proxy leads to them
 spec:
-  cluster: {provider: kind, kubernetes: v1.37.2}
+  cluster: {provider: kind}
   scenarios:
   - {name: istiod-mass-eviction, label: four of six, params: {replicas: 6, connections: 300, evict: 4, how: evict}}
   - {name: istiod-scale-out, label: three to six, params: {replicas: 3, connections: 300, to: 6}}

@@ -8,7 +8,7 @@ metadata:
   name: istiod-throttle
   summary: pushes from an istiod with a limit of 600m, one and two cores, and what its mean use says of throttling
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - name: istiod-throttle
     label: small pushes

@@ -6,7 +6,7 @@ metadata:
   name: istiod-ways
   summary: istiod is restarted one replica at a time, and hangs in place of ending
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - {name: istiod-restart, label: one at a time, params: {replicas: 4, connections: 300, maxSurge: 25%}}
   - {name: istiod-mass-eviction, label: hung, params: {replicas: 6, connections: 300, evict: 2, how: stop, replacedAfter: 10s}}

@@ -6,7 +6,7 @@ metadata:
   name: istiod
   summary: istiod loses six of eight replicas, doubles from three, and is restarted, with hundreds of proxies connected
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   repeat: 5
   scenarios:
   - {name: istiod-mass-eviction, label: six of eight, params: {replicas: 8, connections: 400, evict: 6, how: kill, replacedAfter: 10s}}

@@ -7,7 +7,7 @@ metadata:
   name: kind
   summary: a rollback inside rollbackWindow and a restart of one pod, on real pods under real requests
 spec:
-  cluster: {provider: kind, kubernetes: v1.34.3}
+  cluster: {provider: kind}
   scenarios:
   - name: rollback-window
     label: the incident

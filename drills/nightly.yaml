@@ -9,7 +9,7 @@ metadata:
   name: nightly
   summary: rollbacks on four lines of Argo Rollouts, Deployments on two versions of Kubernetes; 36 cells
 spec:
-  cluster: {provider: embedded, kubernetes: v1.34.3}
+  cluster: {provider: embedded}
   parallel: 2
   scenarios:
   - name: rollback-window

@@ -6,7 +6,7 @@ metadata:
   name: revisions
   summary: undo with four limits, an undo to a revision that is gone, adoption, and three ways to delete
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 5
   scenarios:
   - name: revisions

@@ -6,7 +6,7 @@ metadata:
   name: rollback-escapes
   summary: abort and promote --full during the rollback, on real pods under 400 requests a second
 spec:
-  cluster: {provider: kind, kubernetes: v1.37.2}
+  cluster: {provider: kind}
   scenarios:
   - name: rollback-window-abort
     label: abort

@@ -9,7 +9,7 @@ metadata:
   name: rollback-requests
   summary: the rollback on real pods under 400 requests a second, with both lists of steps and both kinds of routing
 spec:
-  cluster: {provider: kind, kubernetes: v1.37.2}
+  cluster: {provider: kind}
   scenarios:
   - name: rollback-window
     label: the incident

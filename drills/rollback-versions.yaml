@@ -6,7 +6,7 @@ metadata:
   name: rollback-versions
   summary: the rollback on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1, by Services and by subsets
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - name: rollback-window
     matrix:

@@ -6,7 +6,7 @@ metadata:
   name: rollouts-catalogue-a
   summary: canary updates aborted, sized, promoted, stuck and autoscaled, on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
   # Aborts.

@@ -7,7 +7,7 @@ metadata:
   name: rollouts-catalogue-b
   summary: blue-green Rollouts, superseded and edited canaries, and their routes, on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 2
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:

@@ -6,7 +6,7 @@ metadata:
   name: rollouts-mid-flight
   summary: what does another controller take over of a canary that scales, pauses, analyses, is aborted or rolled back?
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - name: upgrade-mid-flight
     label: 1.8 to 1.9

@@ -5,7 +5,7 @@ metadata:
   name: rollouts-moves
   summary: restarts of pods, analyses that pass and fail, edited fields, a load, and a controller that is away
 spec:
-  cluster: {provider: embedded, kubernetes: v1.34.3}
+  cluster: {provider: embedded}
   releases: {argo-rollouts: [v1.8.2, v1.10.1]}
   scenarios:
   - name: rollout

@@ -7,7 +7,7 @@ metadata:
   name: rollouts-noop
   summary: which Rollouts does a change of the controller's version touch? v1.8.3, v1.9.2 and v1.10.1, up, down and back
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2, nodes: 8}
+  cluster: {provider: embedded, nodes: 8}
   scenarios:
   - name: upgrade-noop
     label: "1.8 to 1.9 and back"

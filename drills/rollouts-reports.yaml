@@ -5,7 +5,7 @@ metadata:
   name: rollouts-reports
   summary: an analysis that loses its pod, ping-pong just switched on, a diluted average, pauses in seconds, names of VirtualServices
 spec:
-  cluster: {provider: embedded, kubernetes: v1.34.3}
+  cluster: {provider: embedded}
   scenarios:
   - name: rollout
     label: "3724 a preview loses its pod"

@@ -9,7 +9,7 @@ metadata:
   name: rollouts-upgrade
   summary: what reckon gate argo-rollouts runs on both versions, rollbacks in their window with ways out and controls
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 2
   scenarios:
   - name: rollback-window

@@ -6,7 +6,7 @@ metadata:
   name: shutdown
   summary: requests that a restart of a one-replica Deployment loses, by how its pod shuts down and with or without surge
 spec:
-  cluster: {provider: kind, kubernetes: v1.37.2}
+  cluster: {provider: kind}
   scenarios:
   - {name: single-replica-restart, label: drain, params: {shutdown: drain}}
   - {name: single-replica-restart, label: drain and minReadySeconds, params: {shutdown: drain, minReadySeconds: 3}}

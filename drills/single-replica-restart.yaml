@@ -6,7 +6,7 @@ metadata:
   name: single-replica-restart
   summary: a restart of a one-replica Deployment and eight variants of it
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 6
   scenarios:
   - {name: single-replica-restart, label: defaults}

@@ -7,7 +7,7 @@ metadata:
   name: staged-rollback
   summary: "roll back to weight 100, take the last setWeight out of the steps, roll back to 5, and leave by promote --full"
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   scenarios:
   - name: rollout
     params:

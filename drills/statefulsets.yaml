@@ -7,7 +7,7 @@ metadata:
   name: statefulsets
   summary: updates of a StatefulSet down to a partition and beyond, and one that is stuck
 spec:
-  cluster: {provider: embedded, kubernetes: v1.37.2}
+  cluster: {provider: embedded}
   parallel: 4
   scenarios:
   - {name: statefulset-partition, label: defaults}

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
 )
 
 // DiffersError says that what a campaign began with is not what there is today. Its
@@ -25,6 +26,19 @@ func (e *DiffersError) Error() string {
 		more = fmt.Sprintf(" (and %d more)", n)
 	}
 	return fmt.Sprintf("the campaign %s cannot go on, begin another: %s%s", e.ID, e.What[0], more)
+}
+
+// ResumeOverrides returns the overrides that reproduce the campaign's plan. The campaign keeps
+// the default Kubernetes version that it began with, even if the default has changed since.
+func (m *Manifest) ResumeOverrides() plan.Overrides {
+	o := m.Overrides
+	for _, c := range m.Plan.Cells {
+		if !c.AboutKubernetes() {
+			o.DefaultKubernetes = c.Versions[scenario.Kubernetes]
+			break
+		}
+	}
+	return o
 }
 
 // Check holds the plan that the campaign's drill gives today, and today's models,

@@ -24,7 +24,7 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 		"how long it is said to take": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].ExpectedSec *= 2 }},
 		"a parameter":                 {today: plan.Overrides{Set: []string{"replicas=7"}}, want: "cell " + first + ": parameter replicas was 20 and is 7"},
 		"a version that the drill pins": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].Versions["kubernetes"] = "v1.34.2" },
-			want: "cell " + first + ": kubernetes was v1.37.2 and is v1.34.2"},
+			want: "cell " + first + ": kubernetes was v1.34.3 and is v1.34.2"},
 		"a version that is in the cells' names": {today: plan.Overrides{Versions: []string{"argo-rollouts=v1.9.2"}}, want: "its drill has no cell " + first + " any more"},
 		"repetitions":                           {today: plan.Overrides{Repeat: 3}, want: "cell " + first + ": repetitions was 1 and is 3"},
 		"a cell that is new":                    {change: func(m *campaign.Manifest, _ *plan.Plan) { m.Plan.Cells = m.Plan.Cells[1:] }, want: "its drill has a cell " + first + " that it had not"},

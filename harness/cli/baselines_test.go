@@ -6,9 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/compare"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/toolchain"
 	"reckon.dev/reckon/results"
 )
 
@@ -38,7 +42,7 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 
 func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 	t.Parallel()
-	for given, want := range map[string]string{"": "v1.37.2", "v1.33.4": "v1.33.4"} {
+	for given, want := range map[string]string{"": "v1.34.3", "v1.33.4": "v1.33.4"} {
 		f := &gateFlags{component: "argo-rollouts", from: "v1.8.3", to: "v1.9.2", Overrides: plan.Overrides{Kubernetes: given}}
 		p, err := f.plan(t.Context())
 		if err != nil {
@@ -48,6 +52,77 @@ func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 		for _, c := range all.Cells {
 			if got := c.Versions["kubernetes"]; got != want {
 				t.Errorf("%s runs on %s, want %s", c.Name, got, want)
+			}
+		}
+	}
+}
+
+func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
+	t.Parallel()
+	standard := toolchain.ByName("kubernetes").Default
+	for name, c := range map[string]struct {
+		cell     string
+		recorded []string
+		want     []int
+		warning  string
+	}{
+		"the default was recorded":     {standard, []string{"v1.37.2", standard, standard}, []int{1, 2}, ""},
+		"only others were recorded":    {standard, []string{"v1.37.2", "v1.33.4", "v1.37.2"}, []int{0, 2}, "add --kubernetes v1.37.2"},
+		"a chosen version":             {"v1.33.4", []string{"v1.37.2", "v1.33.4"}, []int{1}, ""},
+		"a chosen version without run": {"v1.33.4", []string{"v1.37.2"}, nil, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := &plan.Plan{Cells: []plan.Cell{{Versions: map[string]string{"kubernetes": c.cell}}}}
+			var runs []compare.Run
+			for _, v := range c.recorded {
+				runs = append(runs, compare.Run{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
+			}
+			got := matchRuns(runs, p.Cells)
+			if !slices.Equal(got, c.want) {
+				t.Errorf("runs %v, want %v", got, c.want)
+			}
+			var matched []report.Run
+			for _, i := range got {
+				matched = append(matched, report.Run{Header: runs[i].Header})
+			}
+			var stderr strings.Builder
+			(&app{IO: IO{Err: &stderr}}).warnOfOtherKubernetes(matched, p)
+			if text := stderr.String(); !strings.Contains(text, c.warning) || (text == "") != (c.warning == "") {
+				t.Errorf("warning %q, want %q", text, c.warning)
+			}
+		})
+	}
+}
+
+// The bundle that `make dist` exports must serve every shipped drill that is not about
+// Kubernetes versions, and the default gate.
+func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
+	t.Parallel()
+	bundle, err := requestsOf(t.Context(), nil, nil)
+	if err != nil || !slices.Contains(bundle, toolchain.Request{Component: "kubernetes"}) {
+		t.Fatalf("the default bundle has %v, %v", bundle, err)
+	}
+	want := toolchain.ByName("kubernetes").Default
+	aboutVersions := []string{"kubernetes-upgrade", "nightly"}
+	for _, name := range drills.Shipped() {
+		d, err := drills.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Spec.Cluster.Kubernetes; got != "" {
+			t.Errorf("%s pins Kubernetes %s; remove it, so that the drill follows the default", name, got)
+		}
+		if slices.Contains(aboutVersions, name) {
+			continue
+		}
+		p, err := plan.New(d, plan.Overrides{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range p.Cells {
+			if got := c.Versions["kubernetes"]; got != want {
+				t.Errorf("%s: %s needs Kubernetes %s, the bundle has %s", name, c.Name, got, want)
 			}
 		}
 	}

@@ -300,7 +300,7 @@ func refusal(err error) error {
 
 // takeUp makes a campaign's plan again, and finds what of it is done and what is left.
 func (w *work) takeUp(ctx context.Context, c *campaign.Campaign) (*plan.Plan, []campaign.Left, error) {
-	o := c.Overrides
+	o := c.ResumeOverrides()
 	if w.flags.Parallel > 0 {
 		o.Parallel = w.flags.Parallel
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +13,10 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/compare"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/gate"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/plan"
-	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/suite"
@@ -197,7 +194,7 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 		return refusal(err)
 	}
 	again := gateFlags{
-		Overrides: c.Overrides, drill: c.Drill, results: f.results, output: f.output,
+		Overrides: c.ResumeOverrides(), drill: c.Drill, results: f.results, output: f.output,
 		component: c.Gate.Component, from: c.Gate.From, to: c.Gate.To, fleet: c.Gate.Fleet, baselines: c.Gate.Baselines, search: c.Gate.Search,
 	}
 	p, err := again.plan(ctx)
@@ -222,6 +219,7 @@ func (w *work) gate(ctx context.Context, f *gateFlags, p gatePlan, s *suite.Suit
 		if before, err = baselines(ctx, "--baselines", f.baselines, f.component, f.from, p.old); err != nil {
 			return err
 		}
+		w.warnOfOtherKubernetes(before, p.old)
 	}
 	results, codes, err := w.all(ctx, s)
 	if w.campaign != nil {
@@ -376,6 +374,7 @@ func (f *gateFlags) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
 	o := plan.Overrides{
 		Set:      []string{"from=" + f.from, "to=" + f.to},
 		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage, Repeat: f.Repeat, Parallel: f.Parallel,
+		DefaultKubernetes: f.DefaultKubernetes,
 	}
 	if f.component == scenario.Kubernetes {
 		o.Set = append(o.Set, "through=["+strings.Join(way, ", ")+"]")
@@ -408,48 +407,4 @@ func onTheWay(from, to string) []string {
 		}
 	}
 	return slices.SortedFunc(maps.Values(newest), semver.Compare)
-}
-
-// baselines are the recordings of a version's cells, whatever drill they were made by.
-func baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
-	return atOnce(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
-}
-
-func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
-	from := source{path: dir, picks: []choice{{component, version}}}
-	dirs, headers, err := from.find(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var of []engine.RunDir
-	for i, h := range headers {
-		r, err := engine.Comparable(report.Run{Header: h})
-		if err != nil {
-			return nil, &exitError{ExitInvalid, fmt.Errorf("refused: %s: %w", dirs[i], err)}
-		}
-		if slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return isOf(r, c) }) {
-			of = append(of, dirs[i])
-		}
-	}
-	if len(of) == 0 {
-		return nil, usage(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
-	}
-	return judgeAll(ctx, of)
-}
-
-// isOf says whether a recording is of what a cell would run. Where nobody chose a
-// Kubernetes, it may be one of another: the default moves on, recordings do not.
-func isOf(r compare.Run, c plan.Cell) bool {
-	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
-		return false
-	}
-	for component, version := range c.Versions {
-		if component == scenario.Kubernetes && version == toolchain.ByName(component).Default {
-			continue
-		}
-		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool { return h.Name == component && h.Version == version }) {
-			return false
-		}
-	}
-	return true
 }

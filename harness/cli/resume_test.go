@@ -27,7 +27,8 @@ func done(t *testing.T, change func(m *campaign.Manifest)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{})
+	// The baselines are from a time when the drill ran on this version. Resuming must keep it.
+	p, err := plan.New(d, plan.Overrides{DefaultKubernetes: "v1.37.2"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,6 +45,9 @@ type Overrides struct {
 	NodeImage  string `json:"nodeImage,omitempty"`
 	Repeat     int    `json:"repeat,omitempty"`   // 0: as the drill says
 	Parallel   int    `json:"parallel,omitempty"` // 0: as the drill says
+	// DefaultKubernetes replaces the built-in default version, which applies where neither the
+	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
+	DefaultKubernetes string `json:"-"`
 }
 
 // Plan is everything that a run will do.
@@ -328,8 +331,9 @@ type wishes struct {
 	versions map[string]versionWish
 	provider string
 	// nodeImage replaces that of the drill.
-	nodeImage string
-	repeat    int
+	nodeImage         string
+	repeat            int
+	defaultKubernetes string
 }
 
 // versionWish is a version with the flag that it was given by.
@@ -337,6 +341,7 @@ type versionWish struct{ version, flag string }
 
 func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 	w := wishes{set: map[string]*strict.Document{}, versions: map[string]versionWish{}, provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
+	w.defaultKubernetes = o.DefaultKubernetes
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
@@ -465,7 +470,7 @@ func checkPair(flag string, formed bool, name, noun, form string, names []string
 func (w wishes) cell(d *drills.Drill, sc drills.Scenario, node strict.Node, s scenario.Scenario, axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.Nodes,
-		Versions: baseVersions(d, s, w.on(d)), Guards: sc.Guards, Gate: d.Spec.Gate, Repeat: d.Spec.Repeat,
+		Versions: w.baseVersions(d, s), Guards: sc.Guards, Gate: d.Spec.Gate, Repeat: d.Spec.Repeat,
 	}
 	if w.repeat > 0 {
 		cell.Repeat = w.repeat
@@ -527,14 +532,14 @@ func (o origins) add(key string, mapping, value strict.Node) {
 	}
 }
 
-func baseVersions(d *drills.Drill, s scenario.Scenario, on cluster.Capabilities) map[string]string {
+func (w wishes) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]string {
 	out := map[string]string{}
 	for _, c := range toolchain.Catalogue() {
-		if slices.Contains(scenario.Versioned(s, on), c.Name) && c.Name != scenario.ControllerManager { // which follows Kubernetes
+		if slices.Contains(scenario.Versioned(s, w.on(d)), c.Name) && c.Name != scenario.ControllerManager { // which follows Kubernetes
 			out[c.Name] = c.Default
 		}
 	}
-	if v := d.Spec.Cluster.Kubernetes; v != "" {
+	if v := cmp.Or(d.Spec.Cluster.Kubernetes, w.defaultKubernetes); v != "" {
 		out[scenario.Kubernetes] = v
 	}
 	if v := d.Spec.Cluster.ControllerManager; v != "" {

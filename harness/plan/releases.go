@@ -46,6 +46,12 @@ func refuseValue(params any, value string, err error) error {
 	return err
 }
 
+// AboutKubernetes reports whether the cell's Kubernetes version is under test: a flag or a matrix
+// selected it, which puts it into the cell's name, or the scenario upgrades it.
+func (c Cell) AboutKubernetes() bool {
+	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.Later[scenario.Kubernetes] != nil
+}
+
 // Components are the cell's components with their versions, by name; one that is
 // replaced with every version in order: "argo-rollouts v1.8.3 → v1.9.2".
 func (c Cell) Components() []string {

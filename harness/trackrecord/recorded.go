@@ -28,9 +28,13 @@ func Of(c plan.Cell, recorded []Recorded) []Recorded {
 	return out
 }
 
-// sameVersions: what a drill pins today may not be what was recorded.
+// sameVersions reports whether v was recorded on the cell's versions. Any Kubernetes version
+// matches unless the cell is about it, because recordings outlive a change of the default.
 func sameVersions(c plan.Cell, v judge.Verdict) bool {
 	for _, component := range v.Components {
+		if component.Name == scenario.Kubernetes && !c.AboutKubernetes() {
+			continue
+		}
 		if want, ok := c.Versions[component.Name]; ok && want != component.Version && !slices.Contains(c.Later[component.Name], component.Version) {
 			return false
 		}

@@ -16,6 +16,7 @@ const head = `# Track record
 
 Public reports of what controllers do, and what real controllers were recorded doing in the cells of drills that show them. What was
 seen is what was predicted, unless *predicted* says otherwise; of a cell that was not run it is today's model's word.
+The commands use the drill's Kubernetes version. Each linked verdict names the version that it was recorded on.
 
 Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselines](baselines/README.md) by ` + "`make track-record`" + `.
 

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/results"
 )
 
@@ -116,7 +117,9 @@ func answerOf(run engine.RunDir) ([]byte, error) {
 	for i, g := range guards {
 		guards[i] = judge.GuardResult{ID: g.ID, Limit: g.Limit, Expected: g.Expected, Status: g.Status}
 	}
-	versions := slices.Clone(h.Components)
+	// A cell that is about Kubernetes has the version in its name or parameters. For all others,
+	// a new default version is no reason to replace the recording.
+	versions := slices.DeleteFunc(slices.Clone(h.Components), func(c recording.Component) bool { return c.Name == scenario.Kubernetes })
 	for i, c := range versions {
 		versions[i] = recording.Component{Name: c.Name, Version: c.Version}
 	}

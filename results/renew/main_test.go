@@ -57,6 +57,14 @@ func TestRenewTakesWhatAnswersOtherwise(t *testing.T) {
 	}
 }
 
+func TestRenewIgnoresTheDefaultKubernetes(t *testing.T) {
+	t.Parallel()
+	answer, err := answerOf(engine.RunDir(filepath.Join(baselines, "rollback-controls", name)))
+	if err != nil || bytes.Contains(answer, []byte(`"kubernetes"`)) || !bytes.Contains(answer, []byte(`"argo-rollouts"`)) {
+		t.Errorf("runs are compared by %s, %v", answer, err)
+	}
+}
+
 func TestRenewWantsRuns(t *testing.T) {
 	t.Parallel()
 	if err := renew(&bytes.Buffer{}, t.TempDir(), t.TempDir()); err == nil || !strings.HasPrefix(err.Error(), "no runs in ") {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/kind/pkg/apis/config/defaults"
+
+	"reckon.dev/reckon/harness/toolchain"
 )
 
 func TestAVersionHasTheImageThatIsPublished(t *testing.T) {
@@ -22,6 +24,14 @@ func TestAVersionHasTheImageThatIsPublished(t *testing.T) {
 		if got := pinnedImage(version); got != want {
 			t.Errorf("%q has %s, want %s", version, got, want)
 		}
+	}
+}
+
+// Shipped drills run on the default version, so it needs an image that can be pulled.
+func TestDefaultKubernetesHasPublishedImage(t *testing.T) {
+	t.Parallel()
+	if image := pinnedImage(toolchain.ByName("kubernetes").Default); !strings.Contains(image, "@sha256:") {
+		t.Errorf("%s is not in the table of published images", image)
 	}
 }
 

@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/harness/compare"
+	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/toolchain"
+)
+
+// baselines are the recordings of a version's cells, whatever drill they were made by.
+func baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
+	return atOnce(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
+}
+
+func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
+	from := source{path: dir, picks: []choice{{component, version}}}
+	dirs, headers, err := from.find(ctx)
+	if err != nil {
+		return nil, err
+	}
+	runs := make([]compare.Run, len(headers))
+	for i, h := range headers {
+		if runs[i], err = engine.Comparable(report.Run{Header: h}); err != nil {
+			return nil, &exitError{ExitInvalid, fmt.Errorf("refused: %s: %w", dirs[i], err)}
+		}
+	}
+	var of []engine.RunDir
+	for _, i := range matchRuns(runs, p.Cells) {
+		of = append(of, dirs[i])
+	}
+	if len(of) == 0 {
+		return nil, usage(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
+	}
+	return judgeAll(ctx, of)
+}
+
+// matchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
+// runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else
+// the newest one recorded.
+func matchRuns(runs []compare.Run, cells []plan.Cell) []int {
+	var out []int
+	for _, c := range cells {
+		byVersion := map[string][]int{}
+		for i, r := range runs {
+			if isOf(r, c) {
+				version := kubernetesOf(r.Header)
+				byVersion[version] = append(byVersion[version], i)
+			}
+		}
+		version := c.Versions[scenario.Kubernetes]
+		if byVersion[version] == nil && len(byVersion) > 0 {
+			version = slices.MaxFunc(slices.Sorted(maps.Keys(byVersion)), semver.Compare)
+		}
+		out = append(out, byVersion[version]...)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// kubernetesOf returns the Kubernetes version that a run was recorded on.
+func kubernetesOf(h recording.Header) string {
+	for _, c := range h.Components {
+		if c.Name == scenario.Kubernetes {
+			return c.Version
+		}
+	}
+	return ""
+}
+
+// warnOfOtherKubernetes warns if baselines come from a Kubernetes version that p does not use,
+// because a difference could then be caused by Kubernetes.
+func (a *app) warnOfOtherKubernetes(baselines []report.Run, p *plan.Plan) {
+	for _, r := range baselines {
+		recorded := kubernetesOf(r.Header)
+		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
+			complaint(a.Err, fmt.Sprintf("warning: the baselines were recorded on Kubernetes %s, and this gate runs on %s; "+
+				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded, p.Cells[0].Versions[scenario.Kubernetes]))
+			return
+		}
+	}
+}
+
+// isOf says whether a recording is of what a cell would run. Where nobody chose a
+// Kubernetes, it may be one of another: the default moves on, recordings do not.
+func isOf(r compare.Run, c plan.Cell) bool {
+	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
+		return false
+	}
+	for component, version := range c.Versions {
+		if component == scenario.Kubernetes && version == toolchain.ByName(component).Default {
+			continue
+		}
+		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool { return h.Name == component && h.Version == version }) {
+			return false
+		}
+	}
+	return true
+}
