@@ -27,6 +27,9 @@ spec:
 
 const mostMoves = 8
 
+// longDelay is a scale-down delay, in seconds, that outlasts a script.
+const longDelay = 600
+
 func main() {
 	version := flag.String("version", "v1.10.1", "release of Argo Rollouts")
 	scripts := flag.Uint64("scripts", 200, "how many")
@@ -44,13 +47,29 @@ func main() {
 
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
 
+// opening returns the first moves of a script. Every script starts with an update. Random moves
+// rarely complete one, so most scripts with a long scale-down delay also promote it: the moves
+// that follow then meet an old ReplicaSet that still has its pods.
+func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
+	moves := rollout.Script{{Word: rollout.Update}}
+	if p.ScaleDownDelay < longDelay || random.IntN(4) == 0 {
+		return moves
+	}
+	moves = append(moves, rollout.Move{Word: rollout.PromoteFull})
+	if random.IntN(2) == 0 {
+		replicas := p.Replicas + pick(random, -1, 1, 2)
+		moves = append(moves, rollout.Move{Details: rollout.Details{Scale: &replicas}})
+	}
+	return moves
+}
+
 // cell draws parameters until the scenario takes them. Rollouts are small, as pods become ready one by one.
 func cell(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {
 		p := &rollout.Params{
 			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"), RollbackWindow: pick(random, 0, 1, 3),
-			ScaleDownDelay: pick(random, 5, 3600), AbortDelay: -1, Quiet: scenario.Duration(5 * time.Second),
+			ScaleDownDelay: pick(random, 5, 5, longDelay, 3600), AbortDelay: -1, Quiet: scenario.Duration(5 * time.Second),
 		}
 		if p.Routing != "none" {
 			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortDelay = random.IntN(3) == 0, pick(random, 0, 0, 2), pick(random, -1, 0, 5, 5, 3600)
@@ -59,7 +78,7 @@ func cell(random *rand.Rand, version string) (string, error) {
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
 			return "", err
 		}
-		p.Script = (&faults.Rollout{Rules: rules, Spec: p.Model()}).Random(random, 2+random.IntN(mostMoves-1))
+		p.Script = (&faults.Rollout{Rules: rules, Spec: p.Model()}).Random(random, opening(random, p), 1+random.IntN(mostMoves-1))
 		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
 			return strings.ReplaceAll(strings.Join(scenario.Settings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
 		}

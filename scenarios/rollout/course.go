@@ -108,8 +108,27 @@ func (c *Course) play(script Script) {
 		}
 	}
 	c.refuseIf(c.Machine().Away(), "no controller runs at the end, expected %s after it", Restart)
+	c.noteBlockedUpdate()
 	if c.stuck() {
 		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().Current)
+	}
+}
+
+// noteBlockedUpdate adds a note if the controller has not started the last update because it
+// handles every reconcile as a scaling event.
+func (c *Course) noteBlockedUpdate() {
+	m := c.Machine()
+	template := m.World().Template
+	if m.Away() || template == m.Status().Current {
+		return
+	}
+	for _, rs := range m.Sets() {
+		if rs.Size > 0 && rs.Desired != nil && *rs.Desired != m.Spec().Replicas {
+			c.note("the update is stuck: %s does not start while %s has pods, because its ReplicaSet is still annotated "+
+				"with %d desired replicas and the controller treats every reconcile as a scaling event; see %s and %s",
+				template, rs.Version, *rs.Desired, m.Rules().Basis(rollouts.RuleStaleAnnotation), m.Rules().Basis(rollouts.RuleScaling))
+			return
+		}
 	}
 }
 

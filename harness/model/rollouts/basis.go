@@ -88,6 +88,9 @@ const (
 	RuleRestart       Rule = "restart"
 	RulePingPong      Rule = "pingPong"
 
+	RuleStaleAnnotation Rule = "staleAnnotation"
+	RulePreviousCanary  Rule = "previousCanary"
+
 	RuleHash           Rule = "templateHash"
 	RuleFindByHash     Rule = "findByHash"
 	RuleFindOldest     Rule = "findOldest"
@@ -193,6 +196,9 @@ var places = map[Rule]place{
 	RulePreAnalysis:  {"rollout/analysis.go", "skipPrePromotionAnalysisRun"},
 	RuleRestart:      {"rollout/restart.go", "a restart evicts as many pods at a time as maxUnavailable allows, and one at least"},
 	RulePingPong:     {svcGo, "of ping and pong only the canary's Service is pointed at its version"},
+
+	RuleStaleAnnotation: {canary, "an old ReplicaSet that keeps its size keeps its desired-replicas annotation"},
+	RulePreviousCanary:  {canary, "without a new ReplicaSet, a scaling event scales the previous canary"},
 
 	RuleHash:           {"utils/hash/hash.go", "ComputePodTemplateHash hashes the template as JSON"},
 	RuleFindByHash:     {sets, "FindNewReplicaSet: by its hash"},

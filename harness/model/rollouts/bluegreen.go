@@ -10,9 +10,10 @@ import (
 func (p *pass) blueGreen() {
 	s := p.start.Status
 	changed := s.Current != "" && s.Current != p.start.Template
-	p.findNew(false)
+	scaling := p.scaled()
+	p.findNew(scaling)
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
-	if p.scaled() {
+	if scaling {
 		p.scaleBlueGreen()
 		p.patchScaled()
 		return

@@ -64,9 +64,10 @@ func (p *pass) reconcile() {
 		return
 	}
 	changed := s.StepsHash != p.m.steps || (s.Current != "" && s.Current != w.Template)
-	p.findNew(changed)
+	scaling := p.scaled()
+	p.findNew(changed || scaling)
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
-	if p.scaled() {
+	if scaling {
 		p.scale()
 		p.patchScaled()
 		return
@@ -89,12 +90,14 @@ func (p *pass) reconcile() {
 	p.syncStatus()
 }
 
-// findNew creates the wanted ReplicaSet if need be and gives it the highest revision.
-func (p *pass) findNew(changed bool) {
+// findNew creates the desired ReplicaSet if it is missing and gives it the highest revision.
+// endsEarly marks a reconcile that only scales or only resets the status; v1.7 creates no
+// ReplicaSet in those. rollout/sync.go:51 (v1.7.2)
+func (p *pass) findNew(endsEarly bool) {
 	w := &p.m.world
 	rs := find(w.Sets, w.Template)
 	if rs == nil {
-		if changed && !p.rules.CreateBeforePass {
+		if endsEarly && !p.rules.CreateBeforePass {
 			return
 		}
 		w.Sets = append(w.Sets, ReplicaSet{Version: w.Template, BornAt: w.Now})

@@ -25,6 +25,8 @@ func genSpec(t *rapid.T) Spec {
 		MinPods:  rapid.IntRange(0, 5).Draw(t, "minPods"),
 		Steps:    genSteps(t),
 		Routing:  rapid.SampledFrom([]Routing{RoutingServices, RoutingSubsets}).Draw(t, "routing"),
+		// 0 is the default of 30 s. The long delays outlast every generated script.
+		ScaleDownDelaySeconds: rapid.SampledFrom([]int{0, 5, 600, 3600}).Draw(t, "scaleDownDelay"),
 	}
 }
 
@@ -85,6 +87,7 @@ func TestAnyMovesStayInBounds(t *testing.T) {
 			}
 		}
 		for _, row := range m.Trace().Rows {
+			spec.Replicas = max(spec.Replicas, row.Replicas) // old ReplicaSets keep their size
 			checkRow(t, spec, row)
 		}
 	})
@@ -92,7 +95,7 @@ func TestAnyMovesStayInBounds(t *testing.T) {
 
 func drawMove(t *rapid.T, m *Machine) {
 	version := rapid.SampledFrom([]string{"v1", "v2", "v3"}).Draw(t, "version")
-	switch rapid.SampledFrom([]string{"deploy", "ready", "abort", "retry", "promote", "full", "skip", "all", "elapse", "analysis", "undo"}).Draw(t, "move") {
+	switch rapid.SampledFrom([]string{"deploy", "ready", "abort", "retry", "promote", "full", "skip", "all", "elapse", "analysis", "undo", "scale"}).Draw(t, "move") {
 	case "deploy":
 		m.Deploy(version)
 	case "ready":
@@ -115,7 +118,40 @@ func drawMove(t *rapid.T, m *Machine) {
 		m.end(Passed)
 	case "undo":
 		m.Undo(0)
+	case "scale":
+		m.SetReplicas(rapid.IntRange(1, 40).Draw(t, "replicas"))
 	}
+}
+
+// Whatever happens during a long scale-down delay, the controller writes the annotation of an
+// old ReplicaSet only when it changes the size.
+func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		spec := genSpec(t)
+		spec.ScaleDownDelaySeconds = 3600
+		p := Ramped(RulesForGroup(genGroup.Draw(t, "group")), spec)
+		p.Leg("update", Deploy(V2), Do(ActPromoteFull))
+		p.fill(V2)
+		m := p.Machine
+		for range rapid.IntRange(1, 10).Draw(t, "moves") {
+			if rapid.Bool().Draw(t, "scale") {
+				m.SetReplicas(rapid.IntRange(1, 40).Draw(t, "replicas"))
+			} else {
+				drawMove(t, m)
+			}
+			for n, changed := 0, true; changed && n < settleMax; n++ {
+				before := m.World()
+				changed = m.Pass()
+				for _, was := range before.Sets {
+					inUse := []string{before.Template, before.Status.Stable, before.Status.Current}
+					now, _ := m.ReplicaSet(was.Version)
+					if !slices.Contains(inUse, was.Version) && now.Size == was.Size && !cmp.Equal(now.Desired, was.Desired) {
+						t.Fatalf("%s kept its size and got a new annotation:\n%s", was.Version, m.Trace())
+					}
+				}
+			}
+		}
+	})
 }
 
 func checkRow(t *rapid.T, spec Spec, row Row) {

@@ -38,12 +38,13 @@ var lines = []line{{
 	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"},
 	change: func(r *Rules) {
 		r.SubsetGuard, r.WindowSkipsAnalysis, r.AnyReplicaSetScales = SubsetGuardNone, true, true
+		r.ScalesPreviousCanary = true
 	},
 	patches: func(r *Rules, release string) { r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1" },
 }, {
 	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.0", "v1.8.2"},
 	change: func(r *Rules) {
-		r.SubsetGuard, r.AnyReplicaSetScales = SubsetGuardErrorAny, false
+		r.SubsetGuard, r.AnyReplicaSetScales, r.ScalesPreviousCanary = SubsetGuardErrorAny, false, false
 		r.StableGuard, r.CreateBeforePass, r.EmptyCanaryLosesHeader, r.CompletedIsNotPaused = true, true, true, true
 	},
 	patches: func(r *Rules, release string) { r.StableGuard = release != "v1.8.0" },

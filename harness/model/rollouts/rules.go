@@ -89,6 +89,10 @@ type Rules struct {
 	// rollout/sync.go:332 (v1.7.2), :330 (v1.8.2)
 	AnyReplicaSetScales bool `rule:"scalingEvent"`
 
+	// ScalesPreviousCanary applies a scaling event to the canary named in the status while
+	// the ReplicaSet of a newer template does not exist yet. rollout/canary.go:444 (v1.7.2)
+	ScalesPreviousCanary bool `rule:"previousCanary"`
+
 	// FastRollback promotes as "Fast rollback" when the desired ReplicaSet is the stable one.
 	// A blue-green rollback is fast, so that it waits for nobody, when it goes to the stable
 	// or to an older ReplicaSet inside the window or its scale-down delay; before, any

@@ -65,6 +65,9 @@ func (p *pass) scaleStable() bool {
 // scaleNew is reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
 func (p *pass) scaleNew() bool {
 	v := p.view()
+	if v.New == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
+		v.New = find(p.start.Sets, v.Status.Current)
+	}
 	if v.New == nil {
 		return false
 	}
@@ -148,10 +151,14 @@ func (p *pass) scaleOthers() bool {
 		if !v.Spec.basic() {
 			size = p.otherSize(v, live)
 		}
-		if p.resize(&rs, size) {
-			spare -= was - live.Size
-			scaled = true
+		if size == was {
+			// The controller does not write a ReplicaSet that keeps its size, so its
+			// desired-replicas annotation goes stale. rollout/canary.go:235 (v1.8.2)
+			continue
 		}
+		p.resize(&rs, size)
+		spare -= was - size
+		scaled = true
 	}
 	return scaled
 }
