@@ -9,7 +9,6 @@ import (
 	"reckon.dev/reckon/harness/findings"
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
 )
@@ -23,9 +22,10 @@ type writer struct {
 // report tells what the studies mean for each Rollout.
 func report(f *fleet.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
 	out := &findings.Report{Version: o.Version, Findings: []findings.Finding{}, Guards: map[string]string{}}
-	if rules, known := rollouts.RulesFor(scenario.ModelVersion(o.Version)); !known {
-		out.Notes = append(out.Notes, rules.Nearest(o.Version))
-	}
+	used := scenario.VersionSet{}
+	used.Add(scenario.ArgoRollouts, o.Version)
+	used.Add(scenario.Kubernetes, kubernetes)
+	out.Notes = used.Notes()
 	for _, p := range f.Problems {
 		if p.Hides() { // it may have been a Rollout
 			out.Findings = append(out.Findings, unchecked("", placeOf(p.Place), p.Text))

@@ -73,6 +73,11 @@ func (s *sought) find(ctx context.Context) found {
 	out.Versions, out.None = s.versions, slices.Sorted(maps.Keys(s.limits))
 	out.Crowded = out.Moves < s.moves && !out.Complete && ctx.Err() == nil
 	out.Unread = slices.DeleteFunc(slices.Clone(s.versions), s.read)
+	for _, version := range s.versions {
+		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" {
+			out.Notes = add(out.Notes, note)
+		}
+	}
 	if len(s.versions) > 1 {
 		out.None = append(out.None, faults.Otherwise)
 	}

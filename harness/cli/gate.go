@@ -277,6 +277,7 @@ func (a *app) decide(f *gateFlags, sides [3][]report.Run, codes []int) error {
 		swaps = append(swaps, r.Verdict)
 	}
 	d := gate.Decide(f.component, f.from, f.to, c, swaps)
+	d.Notes = runVersionNotes(slices.Concat(sides[:]...))
 	code := worst(append(codes, codeOf(d.Outcome)))
 	switch f.output {
 	case "json":

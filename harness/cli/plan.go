@@ -67,8 +67,9 @@ func (a *app) tellPlan(p *plan.Plan, output string) error {
 	}
 	return encode(a.Out, struct {
 		*plan.Plan
-		Hash string `json:"hash"`
-	}{p, p.Hash()})
+		Hash  string   `json:"hash"`
+		Notes []string `json:"notes,omitempty"`
+	}{p, p.Hash(), planVersionNotes(p)})
 }
 
 func (a *app) printPlan(p *plan.Plan) error {
@@ -86,6 +87,9 @@ func (a *app) printPlan(p *plan.Plan) error {
 	}
 	page.Table([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
 	page.Text("", "")
+	for _, note := range planVersionNotes(p) {
+		page.Text("note: ", note)
+	}
 	for _, line := range footnote(p) {
 		page.Text("", line)
 	}

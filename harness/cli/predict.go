@@ -85,7 +85,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 			return usage(err)
 		}
 		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), On: cluster.Offered(c.Provider), Guards: c.Guards}
-		prediction, err := s.Predict(in)
+		prediction, err := scenario.Predict(s, in)
 		if err != nil {
 			return usage(err)
 		}

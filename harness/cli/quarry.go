@@ -142,11 +142,16 @@ func findInWorkload(ctx context.Context, s *sought) found {
 // those of StatefulSets: Deployments have the same pods on all.
 func linesWith(search scripted.Search, what string, script []string) (on []string, not string) {
 	var without []string
+	searched := search.Releases[len(search.Releases)-1]
+	confirmed := func(version string) bool { return scenario.UnconfirmedNote(scenario.Kubernetes, version) == "" }
 	search.Releases = slices.Clone(search.Releases)
 	for _, group := range statefulset.Groups() {
 		name := string(group)
 		if group == statefulset.Group134 {
 			name = "1.34.2-1.34.x"
+		}
+		if confirmed(searched) && !confirmed(group.Release()) {
+			continue // unconfirmed rules are reported only to users who search them
 		}
 		if search.Releases[len(search.Releases)-1] = group.Release(); search.Has(what, script) {
 			on = append(on, name)

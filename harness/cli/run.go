@@ -345,6 +345,9 @@ func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 		}
 	}
 	if many {
+		for _, note := range runVersionNotes(runs) { // passing runs were not printed in full
+			fmt.Fprintln(a.Out, "note: "+note)
+		}
 		fmt.Fprintln(a.Out, "all runs: "+page)
 	}
 }

@@ -183,10 +183,12 @@ func (tp *Tape) Insert(at, i int, change func(o *recording.Object)) int {
 	return at + 1
 }
 
-// Verdict judges the recording as it is now.
-func (tp *Tape) Verdict() judge.Verdict {
+// Save writes the recording, as it is now, into dir.
+func (tp *Tape) Save(dir engine.RunDir) {
 	tp.t.Helper()
-	dir := engine.RunDir(tp.t.TempDir())
+	if err := os.MkdirAll(string(dir), 0o755); err != nil {
+		tp.t.Fatal(err)
+	}
 	f, err := os.Create(dir.File(engine.RecordingFile))
 	if err != nil {
 		tp.t.Fatal(err)
@@ -204,6 +206,13 @@ func (tp *Tape) Verdict() judge.Verdict {
 	if err := w.Close(tp.end); err != nil {
 		tp.t.Fatal(err)
 	}
+}
+
+// Verdict judges the recording as it is now.
+func (tp *Tape) Verdict() judge.Verdict {
+	tp.t.Helper()
+	dir := engine.RunDir(tp.t.TempDir())
+	tp.Save(dir)
 	run, err := engine.Judge(dir, engine.Prediction)
 	if err != nil {
 		tp.t.Fatal(err)

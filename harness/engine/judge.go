@@ -52,7 +52,7 @@ func Prediction(h recording.Header) (judge.Prediction, error) {
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	return s.Predict(in)
+	return scenario.Predict(s, in)
 }
 
 // asked is what a scenario's model is asked for a recording.

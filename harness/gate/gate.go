@@ -41,6 +41,8 @@ type Decision struct {
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
 	Cells   []Cell        `json:"cells"`
+	// Notes name the versions that the models do not cover.
+	Notes []string `json:"notes,omitempty"`
 	// Comparison is what the classes rest on. Its cells are those of Cells which have
 	// a pair, in order.
 	Comparison compare.Comparison `json:"comparison"`

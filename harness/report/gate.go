@@ -19,6 +19,9 @@ func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
 	}
 	t := &textWriter{w: w, o: o}
 	t.headline(together(gateAnswers(d)), gateTitle(d)+": "+gateStory(d))
+	for _, note := range d.Notes {
+		t.paragraph(indent+"note      ", note)
+	}
 	for _, c := range d.Cells {
 		for _, detail := range c.Details {
 			t.detail(c.Cell, detail)
@@ -168,6 +171,9 @@ func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 func GateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", together(gateAnswers(d)), md(gateTitle(d)), md(gateStory(d)), md(gateTotals(d)))
+	for _, note := range d.Notes {
+		fmt.Fprintf(&b, "Note: %s.\n\n", md(note))
+	}
 	for _, c := range d.Cells {
 		for _, detail := range c.Details {
 			fmt.Fprintf(&b, "## %s: %s\n\n", md(c.Cell), md(detail.Title))
@@ -196,7 +202,7 @@ func GateHTML(w io.Writer, d gate.Decision, old, new []Run) error {
 	all := together(gateAnswers(d))
 	v := comparedView{
 		Title: all.String() + " " + gateTitle(d), Answers: badges(all), Headline: gateTitle(d),
-		Story: gateStory(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B,
+		Story: gateStory(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
 	}
 	for _, c := range d.Cells {
 		v.Details = append(v.Details, c.Details...)

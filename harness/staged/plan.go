@@ -18,6 +18,7 @@ import (
 
 	"reckon.dev/reckon/harness/clientset"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/trust"
 	"reckon.dev/reckon/harness/witness"
 	"reckon.dev/reckon/scenarios/rollout"
@@ -214,7 +215,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *seen.Standing, err
 	if out.Worst, err = d.worst(params, sizes); err != nil {
 		return nil, nil, err
 	}
-	out.Notes = doubts(params)
+	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), doubts(params)...)
 	return out, now, nil
 }
 

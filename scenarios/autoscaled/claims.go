@@ -60,13 +60,3 @@ func (k Key) Stays(replicas string, d time.Duration, in series.Window) judge.Cla
 		Check: judge.Quiet{Of: []string{replicas, Desired}, For: d, Alive: Pulse, MaxSilence: SyncPeriod + workload.Reaction, Window: in},
 	}
 }
-
-// Notes say what of an answer key does not come from the controller's own world, and
-// which release's rules were used where that is not the one that is asked for.
-func (k Key) Notes(stub string, known bool) []string {
-	out := []string{stub}
-	if !known {
-		out = append(out, "the autoscaler of this version was not read: that of "+k.Rules.Tag()+" was used")
-	}
-	return out
-}

@@ -40,14 +40,14 @@ func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	if err := s.Check(p, nil); err != nil {
 		return judge.Prediction{}, err
 	}
-	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
+	rules, _ := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	k, d := autoscaled.Key{Rules: rules}, workload.NewKey(p.deployment(), in, workload.V1, workload.V2)
 	sizes, drilled := p.sizes(rules), series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 	load := func(replicas []float64) float64 { return float64(p.MaxReplicas) / max(1, replicas[0]) }
 
 	out := d.Prediction()
 	out.Model += ", autoscaler " + rules.Tag()
-	out.Notes = append(out.Notes, k.Notes("the external metrics API is a stub: the script writes a load that needs all replicas", known)...)
+	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
 	out.Definitions = append(append(out.Definitions, autoscaled.Definitions(autoscaled.Counted)...), series.Definition{
 		Name: Overload, Unit: "x", Doc: "load on each pod, in units of its fair share", Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
 	})

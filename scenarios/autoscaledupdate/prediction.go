@@ -36,7 +36,7 @@ type key struct {
 // of them from the Deployment's.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
-	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
+	rules, _ := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	s := p.sizes(rules)
 	k := key{Params: p, sizes: s, Key: autoscaled.Key{Rules: rules}, deployment: workload.NewKey(p.at(s.rest.Current), in, workload.V1, workload.V2)}
 	trace, err := deployment.Play(k.deployment.Deployment.Spec(), deployment.DeployAt(workload.V2))
@@ -45,7 +45,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	}
 	out := k.deployment.Prediction()
 	out.Model += ", autoscaler " + rules.Tag()
-	out.Notes = append(out.Notes, k.Notes(stub, known)...)
+	out.Notes = append(out.Notes, stub)
 	out.Definitions = append(out.Definitions, definitions(s.rest.Current)...)
 	out.Claims = append(out.Claims, k.replicas()...)
 	out.Claims = append(out.Claims, k.witnesses()...)

@@ -80,9 +80,6 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	spread(func(name, version string, p *autoscaledupdate.Params) {
 		prediction := predict(t, version, p)
 		keytest.HasBasis(t, name, prediction)
-		if !strings.Contains(prediction.Notes[len(prediction.Notes)-1], "was used") == (version == "v1.99.0") {
-			t.Errorf("%s: notes %q", name, prediction.Notes)
-		}
 		if !slices.ContainsFunc(prediction.Notes, func(n string) bool { return strings.Contains(n, "stub") }) {
 			t.Errorf("%s: no note says that the metrics come from a stub", name)
 		}

@@ -71,9 +71,9 @@ func (c *Course) RefuseIf(so bool, field, format string, args ...any) {
 	}
 }
 
-// Planned is the plan of a course on releases. Own adds to what is claimed of every course.
-func (p *Params) Planned(c *Course, own func(*moves.Plan, *judge.Prediction), releases ...string) *moves.Plan {
-	plan := moves.NewPlan(c.Play(), p.Quiet, releases...)
+// Planned is the plan of a course. Own adds to what is claimed of every course.
+func (p *Params) Planned(c *Course, own func(*moves.Plan, *judge.Prediction)) *moves.Plan {
+	plan := moves.NewPlan(c.Play(), p.Quiet)
 	plan.Ramp, plan.Guards, plan.Refused, plan.Rules = p.Ramp.Std(), guards, c.refused, c.Machine.Rules()
 	plan.Ask = func(out *judge.Prediction) {
 		out.Claims, out.Definitions = claims(plan), append(out.Definitions, definitions(plan)...)

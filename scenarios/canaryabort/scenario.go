@@ -74,7 +74,7 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 		c.Heal(second.whole, moves.V1)
 		c.Wait(second.delay)
 	}
-	return p.Planned(c, ask, on.Version)
+	return p.Planned(c, ask)
 }
 
 // paused is the update when the abort comes. It refuses what leaves nothing to abort.

@@ -33,10 +33,10 @@ func (s Scenario) Guards() map[string]string {
 
 // ask adds what the autoscaler does to what the Rollout does.
 func (p *Params) ask(plan *moves.Plan, on moves.Setting, out *judge.Prediction) {
-	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(on.Versions))
+	rules, _ := autoscaler.RulesFor(scenario.ControllerManagerVersion(on.Versions))
 	k := autoscaled.Key{Rules: rules}
 	out.Model += ", autoscaler " + rules.Tag()
-	out.Notes = append(out.Notes, k.Notes(stub, known)...)
+	out.Notes = append(out.Notes, stub)
 	out.Definitions = append(out.Definitions, p.definitions()...)
 	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", moves.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
 	out.Claims = slices.Concat(out.Claims, early(plan), claims(plan, k))

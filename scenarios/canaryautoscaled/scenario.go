@@ -70,7 +70,7 @@ func (p *Params) Adapt(given func(param string) bool) (notes []string) {
 func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	c := p.play(on.Rules)
 	c.RefuseIf(c.Machine.Status().Stable != moves.V2 || c.Machine.Missing(moves.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
-	plan := p.Planned(c.Course, func(plan *moves.Plan, out *judge.Prediction) { p.ask(plan, on, out) }, on.Version)
+	plan := p.Planned(c.Course, func(plan *moves.Plan, out *judge.Prediction) { p.ask(plan, on, out) })
 	if d := expected(plan); d > autoscaler.Stabilization-time.Minute && plan.Refused == nil {
 		plan.Refused = scenario.Refuse("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), autoscaler.Stabilization)
 	}

@@ -76,7 +76,7 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	}
 	return p.Planned(c, func(p *moves.Plan, out *judge.Prediction) {
 		out.Claims = append(out.Claims, p.Told("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadline(p))
-	}, on.Version)
+	})
 }
 
 // late is how much later than the deadline the controller may look: it asks to be woken a

@@ -72,7 +72,7 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	} else {
 		c.Ramp("v2 becomes ready after the command", moves.V2, 0)
 	}
-	return p.Planned(c, ask, on.Version)
+	return p.Planned(c, ask)
 }
 
 func ask(p *moves.Plan, out *judge.Prediction) {

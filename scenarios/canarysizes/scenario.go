@@ -49,5 +49,5 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 		}
 	}
 	c.RefuseIf(c.Machine.Missing(moves.V2), "steps", "with %s and %d replicas the update does not come to rest", p.Steps, p.Replicas)
-	return p.Planned(c, nil, on.Version)
+	return p.Planned(c, nil)
 }

@@ -30,18 +30,13 @@ type key struct {
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	k := key{Params: p}
-	version := in.Versions[scenario.Kubernetes]
-	var known bool
-	k.api, known = disruption.RulesFor(version)
+	k.api, _ = disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	k.count, _ = disruption.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	k.trace = p.play(k.api)
 
 	w := workload.NewKey(p.workload(), in, workload.V1)
 	out := w.Prediction()
 	out.Model = fmt.Sprintf("disruption %s, %s", k.api.Group(), out.Model)
-	if !known {
-		out.Notes = append(out.Notes, fmt.Sprintf("the model knows no evictions of Kubernetes %s: the rules of %s were used", version, k.api.Group()))
-	}
 	out.Definitions = append(p.definitions(), workload.GapDefinition())
 	out.Guards = k.guards(in.Guards)
 	if p.How == Kubectl {

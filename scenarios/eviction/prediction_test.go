@@ -75,7 +75,7 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	spread(t, func(name string, p *eviction.Params, version string) {
 		out := predict(t, p, version)
 		keytest.HasBasis(t, name, out)
-		if unknown := version == "v1.99.0"; unknown != (len(out.Notes) > 0) {
+		if len(out.Notes) > 0 {
 			t.Errorf("%s: notes %q", name, out.Notes)
 		}
 		if (eviction.Scenario{}).Expected(p) <= 0 {

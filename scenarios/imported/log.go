@@ -112,10 +112,7 @@ func (u *Update) unpredictable(version string) string {
 }
 
 func (u *Update) claim(out *judge.Prediction, version string) {
-	rules, known := rollouts.RulesFor(version)
-	if !known {
-		out.Notes = append(out.Notes, rules.Nearest(version))
-	}
+	rules, _ := rollouts.RulesFor(version)
 	out.Model = "rollouts " + string(rules.Group)
 	out.Claims = []judge.Claim{{
 		ID: "weights", Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",

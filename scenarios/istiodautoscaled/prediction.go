@@ -27,7 +27,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	rules, known := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
+	rules, _ := autoscaler.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	a := autoscaled.Key{Rules: rules}
 	k := controlplane.NewKey(p.Fleet, in)
 	out := k.Prediction(in.Guards, n)
@@ -49,7 +49,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.Spread(StepStorm, n.SpreadText(), mesh.RuleScaleOut, mesh.RulePlateau),
 		k.Reconnects(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.Fleet().ReconnectRate()), mesh.RuleSteadyRate),
 		k.Back(n))
-	out.Notes = slices.Concat(out.Notes, a.Notes(stub, known))
+	out.Notes = append(out.Notes, stub)
 	out.Definitions = slices.Concat(out.Definitions, autoscaled.Definitions(autoscaled.Counted), []series.Definition{{
 		Name: seriesWanted, Doc: "spec.replicas as the autoscaler writes it", Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {
 			if v.Spec.Replicas == nil {

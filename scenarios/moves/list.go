@@ -28,7 +28,7 @@ func Listed(on Setting, spec rollouts.Spec, quiet scenario.Duration, setUp List,
 	for i, mv := range slices.Concat(drill...) {
 		p.Leg(fmt.Sprintf("%d: %s", i+1, mv), mv)
 	}
-	out := NewPlan(p.Play(), quiet, on.Version)
+	out := NewPlan(p.Play(), quiet)
 	out.Refused = out.Rests(on.Version)
 	return out
 }

@@ -63,17 +63,12 @@ const (
 	StepQuiet = "quiet"
 )
 
-// NewPlan is that of a play, with a note on each release whose source nobody has read.
-func NewPlan(play rollouts.Play, quiet scenario.Duration, releases ...string) *Plan {
+// NewPlan returns the plan of a simulated script.
+func NewPlan(play rollouts.Play, quiet scenario.Duration) *Plan {
 	p := &Plan{Play: play, Quiet: quiet.Std(), Guards: usual}
 	for stop := range p.all {
 		if stop.Move.Act == rollouts.ActDeploy && !slices.Contains(p.Versions, stop.Move.Version) {
 			p.Versions = append(p.Versions, stop.Move.Version)
-		}
-	}
-	for _, release := range slices.Compact(releases) {
-		if rules, known := rollouts.RulesFor(scenario.ModelVersion(release)); !known {
-			p.Notes = append(p.Notes, rules.Nearest(release))
 		}
 	}
 	return p

@@ -3,7 +3,6 @@ package moves_test
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -114,8 +113,8 @@ func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
 	})
 }
 
-// TestKeysAreSound: they read defined series only, each claim has its basis, a release that
-// nobody read is said to be one, and parameters as a recording has them lead to the same key.
+// TestKeysAreSound: they read defined series only, each claim has its basis, and
+// parameters as a recording has them lead to the same key.
 func TestKeysAreSound(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		for _, cell := range cells[s.Name()] {
@@ -124,9 +123,6 @@ func TestKeysAreSound(t *testing.T) {
 				key := predict(t, s, in)
 				keytest.ReadsDefinedSeries(t, name, key)
 				keytest.HasBasis(t, name, key)
-				if (version == unread) != slices.ContainsFunc(key.Notes, func(n string) bool { return strings.Contains(n, "was used") }) {
-					t.Errorf("%s: notes %q", name, key.Notes)
-				}
 				written, err := json.Marshal(in.Params)
 				if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
 					t.Errorf("%s: written and read again it predicts otherwise (%v)", name, err)
@@ -194,7 +190,6 @@ func TestNotesSayWhatAScriptComesTo(t *testing.T) {
 	s, _ := scenarios.Get("rollout")
 	for script, want := range map[string]string{
 		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
-		"controller " + unread:                               "the nearest group",
 		"update, promote full, abort":                        "as the update is over; `update, until ",
 		"update, analysis fails":                             "no analysis runs then",
 	} {
@@ -214,16 +209,22 @@ func TestABlueGreenRollbackThatIsStuckIsNoted(t *testing.T) {
 	}
 }
 
-func TestAKubernetesThatNobodyReadIsNoted(t *testing.T) {
+func TestTheMetricsStubIsNoted(t *testing.T) {
 	t.Parallel()
 	s, _ := scenarios.Get("canary-autoscaled")
-	for version, unread := range map[string]bool{"v1.34.2": false, "v1.37.2": false, "v1.99.0": true} {
-		in := input(t, s, "v1.9.2")
-		in.Versions[scenario.Kubernetes] = version
-		key := predict(t, s, in)
-		if notes := strings.Join(key.Notes, "; "); !strings.Contains(notes, "stub") || strings.Contains(notes, "was used") != unread {
+	if notes := predict(t, s, input(t, s, "v1.9.2")).Notes; !strings.Contains(strings.Join(notes, "; "), "stub") {
+		t.Errorf("notes %q", notes)
+	}
+}
+
+func TestAnUpdateBlockedByAStaleAnnotationIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("rollout")
+	const params = "replicas: 4, scaleDownDelaySeconds: 3600, steps: [50, pause forever], script: [update, promote, scale 6, update]"
+	for _, version := range versions {
+		notes := predict(t, s, input(t, s, version, params)).Notes
+		if strings.Contains(strings.Join(notes, "; "), "the update is stuck: v3 does not start") != (version == "v1.7.2") {
 			t.Errorf("%s: notes %q", version, notes)
 		}
-		keytest.HasBasis(t, version, key)
 	}
 }

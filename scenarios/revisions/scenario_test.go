@@ -79,7 +79,7 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	spread(func(name, version string, p *revisions.Params) {
 		prediction := predict(t, version, p)
 		keytest.HasBasis(t, name, prediction)
-		if unknown := version == "v1.99.0"; unknown != (len(prediction.Notes) > 0) {
+		if len(prediction.Notes) > 0 {
 			t.Errorf("%s: notes %q", name, prediction.Notes)
 		}
 	})

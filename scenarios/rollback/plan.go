@@ -20,7 +20,7 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan { return p.With(on, rollouts
 // With is the rollback with a way out. Pauses without an end are promoted, as an operator would.
 func (p *Params) With(on moves.Setting, opts rollouts.RollbackOptions) *moves.Plan {
 	opts.OldStillUp, opts.PromotePauses = p.OldReplicaSet == OldRunning, true
-	plan := moves.NewPlan(rollouts.RollbackWindow(on.Rules, p.spec(), opts), p.Quiet, on.Version)
+	plan := moves.NewPlan(rollouts.RollbackWindow(on.Rules, p.spec(), opts), p.Quiet)
 	plan.Ramp, plan.Guards = p.Ramp.Std(), guards
 	if plan.Invalid != "" {
 		plan.Refused = scenario.Refuse("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.Invalid)

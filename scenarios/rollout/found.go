@@ -64,7 +64,7 @@ var paces = []pace{{}, {together: true}, {prompt: true}, {late: true}, {together
 // cluster that is somebody's. The rest is listed as not asked, with the reason.
 func (p *Params) predictFound(version string, limits map[string]float64) judge.Prediction {
 	rules, _ := rollouts.RulesFor(version)
-	plan := p.planOf(p.course(rules, pace{}), version)
+	plan := p.planOf(p.course(rules, pace{}))
 	out, not := plan.Predict(limits), notAsked{}
 	for _, pace := range paces[1:] {
 		if pace.prompt && slices.ContainsFunc(p.Script, func(m Move) bool { return m.Lose != nil }) {

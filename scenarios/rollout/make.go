@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/subject"
 )
 
@@ -34,9 +33,6 @@ func (c *Course) make(move Move) {
 	case move.Word != "":
 		c.command(move)
 	case move.Controller != "":
-		if rules, known := rollouts.RulesFor(scenario.ModelVersion(move.Controller)); !known {
-			c.note("%s", rules.Nearest(move.Controller))
-		}
 		c.do(rollouts.Move{Act: rollouts.ActController, Version: move.Controller})
 	case move.Wait != nil:
 		c.do(rollouts.Elapse(int((move.Wait.Std() + time.Second - 1) / time.Second)))

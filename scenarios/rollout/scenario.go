@@ -123,7 +123,7 @@ func (p *Params) Check(on moves.Setting) error {
 // Plan plays the script.
 func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	c := p.course(on.Rules, pace{})
-	plan := p.planOf(c, on.Version)
+	plan := p.planOf(c)
 	if p.Found == nil { // what was done to it is no plan
 		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
 	}
@@ -139,8 +139,8 @@ func (p *Params) Plan(on moves.Setting) *moves.Plan {
 	return plan
 }
 
-func (p *Params) planOf(c *Course, releases ...string) *moves.Plan {
-	plan := moves.NewPlan(c.player.Play(), p.Quiet, releases...)
+func (p *Params) planOf(c *Course) *moves.Plan {
+	plan := moves.NewPlan(c.player.Play(), p.Quiet)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
 	plan.Own, plan.InVain = p.Subject, c.vain
 	if p.Found != nil {

@@ -43,7 +43,7 @@ type statefulParams struct {
 func (p *statefulParams) size() (int, time.Duration) { return p.Replicas, p.Linger.Std() }
 
 func (p *statefulParams) model(versions map[string]string) (model, error) {
-	rules, spec, _ := p.Model(versions)
+	rules, spec := p.Model(versions)
 	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p}, nil
 }
 

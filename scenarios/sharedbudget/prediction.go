@@ -40,7 +40,7 @@ func (p *Params) halfWay(rules disruption.Rules) (disruption.Status, disruption.
 // Predict lets each set replace one pod at a time, and asks the budget.
 func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
-	rules, known := disruption.RulesFor(in.Versions[scenario.Kubernetes])
+	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.halfWay(rules)
 	least, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdate))}
@@ -61,9 +61,6 @@ func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		Chart: judge.Chart{Window: drilled, Marks: []string{Answer}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods", Lines: []judge.Line{{Series: workload.Ready, Label: "ready"}, {Series: workload.Allowed, Label: "may be evicted"}}},
 		}},
-	}
-	if !known {
-		out.Notes = []string{fmt.Sprintf("the model knows no evictions of Kubernetes %s: the rules of %s were used", in.Versions[scenario.Kubernetes], rules.Group())}
 	}
 	return out, nil
 }

@@ -121,7 +121,7 @@ func (k key) leastReady() judge.Claim {
 	}
 	return judge.Claim{
 		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", least, k.Replicas),
-		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleMaxUnavailable, statefulset.RuleFeature, statefulset.RuleField),
+		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleBudgetRange, statefulset.RuleMaxUnavailable, statefulset.RuleFeature, statefulset.RuleField),
 		Check: judge.Bound{Of: workload.Ready, Extreme: judge.Least, Low: least, High: high, Unit: "pods", Window: Drilled},
 	}
 }

@@ -26,7 +26,7 @@ type key struct {
 // ordinal and how few are ready are the same in all runs, which a test draws.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
-	rules, spec, _ := p.Model(in.Versions)
+	rules, spec := p.Model(in.Versions)
 	k := key{p, rules, spec, p.play(rules, spec, inOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.Prediction(in.Versions)
 	out.Definitions = append(workload.StatefulDefinitions(p.Replicas, p.kept(), workload.V1, workload.V2), unready())

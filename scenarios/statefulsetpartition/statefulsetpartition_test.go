@@ -3,7 +3,6 @@ package statefulsetpartition
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -81,10 +80,6 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 		keytest.HasBasis(t, name, p)
 		if first := p.Tables[0].Rows[0][0]; first != "start" {
 			t.Errorf("%s: the first row is %q", name, first)
-		}
-		used := slices.ContainsFunc(p.Notes, func(n string) bool { return strings.HasSuffix(n, "was used") })
-		if unknown := strings.HasSuffix(name, "v1.99.0"); unknown != used {
-			t.Errorf("%s: notes %q", name, p.Notes)
 		}
 	})
 }
@@ -216,7 +211,7 @@ func TestOneOrderOnly(t *testing.T) {
 			p.Stuck = rapid.IntRange(p.Partition, p.Replicas-1).Draw(rt, "which")
 		}
 		version := rapid.SampledFrom(versions).Draw(rt, "version")
-		rules, spec, _ := p.Model(map[string]string{scenario.Kubernetes: version})
+		rules, spec := p.Model(map[string]string{scenario.Kubernetes: version})
 		want := p.play(rules, spec, inOrder)
 		got := p.play(rules, spec, func(w *statefulset.World, stuck func(int, string) bool) { anyOrder(rt, w, stuck) })
 		if !slices.Equal(got.going(), want.going()) {

@@ -39,7 +39,7 @@ func (p *Params) Plan(moves.Setting) *moves.Plan {
 		watched(c, next)
 	}
 	finish(c)
-	return p.Planned(c, func(plan *moves.Plan, out *judge.Prediction) { key{plan, p, cause, from.Group}.ask(out) }, p.From, p.To)
+	return p.Planned(c, func(plan *moves.Plan, out *judge.Prediction) { key{plan, p, cause, from.Group}.ask(out) })
 }
 
 // window is rollbackWindow.revisions of the Rollout that is rolled back.

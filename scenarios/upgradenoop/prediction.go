@@ -125,11 +125,6 @@ func (k *key) notes() []string {
 	if len(promoted) > 0 {
 		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+named(promoted))
 	}
-	for _, v := range []string{k.From, k.To} {
-		if rules, known := rollouts.RulesFor(scenario.ModelVersion(v)); !known {
-			out = append(out, rules.Nearest(v))
-		}
-	}
 	if n := len(k.Inventory.Unknown); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.Unknown[0]))
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
 	"reckon.dev/reckon/harness/cluster"
@@ -50,9 +49,6 @@ func TestEveryPredictionHasItsSeriesAndItsBasis(t *testing.T) {
 		}
 		keytest.ReadsDefinedSeries(t, name, prediction)
 		keytest.HasBasis(t, name, prediction)
-		if unknown := from == "v1.99.0" || to == "v1.99.0"; unknown != strings.Contains(strings.Join(prediction.Notes, "\n"), "the model knows no") {
-			t.Errorf("%s: notes %q", name, prediction.Notes)
-		}
 	})
 }
 

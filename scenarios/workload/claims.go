@@ -22,17 +22,15 @@ type Key struct {
 	// Ending is how long a real pod may take to terminate beside its linger.
 	Ending time.Duration
 	// NoPods: no pod ever exists, so there is none to make claims about.
-	NoPods  bool
-	known   bool
-	version string
-	on      cluster.Capabilities
+	NoPods bool
+	on     cluster.Capabilities
 }
 
 // NewKey takes the model of the cell's controller manager.
 func NewKey(d Deployment, in scenario.Input, versions ...string) Key {
 	version := scenario.ControllerManagerVersion(in.Versions)
-	rules, known := deployment.RulesFor(version)
-	return Key{Deployment: d, Versions: versions, Rules: rules, known: known, version: version, on: in.On}
+	rules, _ := deployment.RulesFor(version)
+	return Key{Deployment: d, Versions: versions, Rules: rules, on: in.On}
 }
 
 // Prediction is an answer key without claims: the model, its series and a chart.
@@ -43,9 +41,6 @@ func (k Key) Prediction() judge.Prediction {
 		Chart:       k.chart(),
 	}
 	out.Notes = k.Deployment.Origin.Remarks()
-	if !k.known {
-		out.Notes = append(out.Notes, fmt.Sprintf("the model knows no Kubernetes %s: the nearest group, %s, was used", k.version, k.Rules.Group))
-	}
 	return out
 }
 

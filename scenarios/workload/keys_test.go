@@ -56,7 +56,7 @@ func TestAnswerKeysOfDeployments(t *testing.T) {
 					}
 					keytest.ReadsDefinedSeries(t, name, p)
 					keytest.HasBasis(t, name, p)
-					if unknown := version == "v1.99.0"; unknown != (len(p.Notes) > 0) {
+					if len(p.Notes) > 0 {
 						t.Errorf("%s: notes %q", name, p.Notes)
 					}
 				}

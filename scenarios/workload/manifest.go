@@ -76,6 +76,10 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err == nil && fleet.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
 		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Of)
 	}
+	if err == nil && fleet.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
+			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Of)
+	}
 	if _, said := given("maxReplicas"); err == nil && !said && r.Values["maxReplicas"] == nil &&
 		slices.ContainsFunc(scenario.Describe(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
 		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Of)

@@ -61,13 +61,13 @@ func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet
 
 // Model takes the rules of the controller manager, and the spec as the API server
 // of the run's Kubernetes version stores it.
-func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec, known bool) {
-	rules, known = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
+func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
+	rules, _ = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
 	spec = p.Spec()
 	if !StoresMaxUnavailable(versions) {
 		spec.MaxUnavailable = share.Share{}
 	}
-	return rules, spec, known
+	return rules, spec
 }
 
 // StoresMaxUnavailable says whether the API server keeps maxUnavailable: its gate is its own.
@@ -78,12 +78,8 @@ func StoresMaxUnavailable(versions map[string]string) bool {
 
 // Prediction is an answer key without series and claims: the model, and what to know about it.
 func (p StatefulSet) Prediction(versions map[string]string) judge.Prediction {
-	rules, _, known := p.Model(versions)
+	rules, _ := p.Model(versions)
 	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.Remarks()}
-	if !known {
-		out.Notes = append(out.Notes, fmt.Sprintf("the model knows no Kubernetes %s: the nearest group, %s, was used",
-			scenario.ControllerManagerVersion(versions), rules.Group))
-	}
 	out.Notes = append(out.Notes, p.gates(rules, versions)...)
 	return out
 }

@@ -63,6 +63,14 @@ func (l Law) String() string {
 	return out
 }
 
+// Source describes the code of istiod that the models of istiod were written from.
+const Source = "Istio 1.31 of August 2026"
+
+// IsRead reports whether the models were written from that version of istiod, or compared with it.
+func IsRead(version string) bool {
+	return version == istioTag || version == "v0.0.0-20260423205519-b01690e6db7d"
+}
+
 const (
 	grpcTag   = "v1.82.1"
 	istioTag  = "v0.0.0-20260827124520-eed52ebb66ad"

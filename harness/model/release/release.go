@@ -27,6 +27,16 @@ var read = map[string]bool{
 	"v1.35.0": true, "v1.35.4": true,
 	"v1.36.0": true, "v1.36.1": true, "v1.36.3": true,
 	"v1.37.0": true, "v1.37.2": true,
+	"v1.38.0-rc.0": true,
+}
+
+// Unconfirmed is the note on every prediction for which IsConfirmed is false.
+const Unconfirmed = "the rules for Kubernetes 1.38 come from the source of v1.38.0-rc.0 and are not yet confirmed by a run"
+
+// IsConfirmed reports whether real runs have confirmed the rules that a version gets.
+func IsConfirmed(version string) bool {
+	group, _ := Find(version, "v1.38.0")
+	return group == 0
 }
 
 // Find says in which group a version such as "v1.37.2" is, and whether it was read. The

@@ -110,11 +110,6 @@ func RulesFor(version string) (rules Rules, known bool) {
 	return rules, slices.Contains(lines[i].read, v)
 }
 
-// Nearest notes that these rules stand in for those of a version that nobody read.
-func (r Rules) Nearest(version string) string {
-	return fmt.Sprintf("the model knows no Argo Rollouts %s: the nearest group, %s, was used", version, r.Group)
-}
-
 // ParseGroup returns the group of that name.
 func ParseGroup(s string) (Group, error) {
 	if !slices.Contains(Groups(), Group(s)) {

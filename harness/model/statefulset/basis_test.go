@@ -6,7 +6,10 @@ func TestEveryRuleHasABasis(t *testing.T) {
 	for rule := range places {
 		for _, g := range Groups() {
 			b := g.Basis(rule)
-			if absent := rule == RuleBroken && !RulesForGroup(g).UnavailableFirst; absent != (b.Line == 0) || b.Source == "" || b.Tag == "" || b.Note == "" {
+			r := RulesForGroup(g)
+			absent := rule == RuleBroken && !r.UnavailableFirst || rule == RuleBudgetRange && !r.BudgetAbovePartition ||
+				rule == RuleScaleDownFirst && !r.ScalesDownFirst
+			if absent != (b.Line == 0) || b.Source == "" || b.Tag == "" || b.Note == "" {
 				t.Errorf("%s of %s: %+v", rule, g, b)
 			}
 		}

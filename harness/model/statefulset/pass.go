@@ -82,12 +82,16 @@ type pass struct {
 	out       Pass
 }
 
-// Reconcile is one pass: missing pods, then pods out of range, then the update. It is
+// Reconcile creates missing pods, deletes pods out of range and then updates pods. It models
 // updateStatefulSet. stateful_set_control.go:564
 func (r Rules) Reconcile(v View) Pass {
 	p := &pass{rules: r, set: v.Set, pods: v.Pods}
 	p.sort()
-	if p.fill() && p.scaleDown() && !v.Set.Spec.OnDelete {
+	first, second := p.fill, p.scaleDown
+	if r.ScalesDownFirst && !v.Set.Spec.ordered() {
+		first, second = second, first
+	}
+	if first() && second() && !v.Set.Spec.OnDelete {
 		p.update()
 	}
 	p.status()

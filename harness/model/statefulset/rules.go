@@ -18,15 +18,16 @@ const (
 	Group1350 Group = "1.35.0-1.35.3"
 	Group1354 Group = "1.35.4-1.36"
 	Group137  Group = "1.37"
+	Group138  Group = "1.38"
 )
 
 // Groups returns all groups, oldest first.
 func Groups() []Group {
-	return []Group{Group129, Group1340, Group134, Group1350, Group1354, Group137}
+	return []Group{Group129, Group1340, Group134, Group1350, Group1354, Group137, Group138}
 }
 
 // begins are the first releases of the groups after the oldest.
-var begins = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0"}
+var begins = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
 
 // Rules is plain data: one field for each behaviour that differs between versions.
 // Pass it by value; change a field to ask "what if".
@@ -65,6 +66,15 @@ type Rules struct {
 	// the strategy; before, only with RollingUpdate.
 	// stateful_set_utils.go:645, :642 (v1.34.2)
 	CompletesAlways bool
+
+	// BudgetAbovePartition applies maxUnavailable to the pods from the partition up: a
+	// percentage is of replicas minus partition, and unavailable pods below do not count.
+	// stateful_set_control.go:887, :907 (v1.38.0-rc.0); not yet confirmed by a run.
+	BudgetAbovePartition bool
+
+	// ScalesDownFirst makes a Parallel set delete surplus pods before it creates missing ones.
+	// stateful_set_control.go:747 (v1.38.0-rc.0); not yet confirmed by a run.
+	ScalesDownFirst bool
 }
 
 // RulesForGroup returns the rules of a group; an unknown one gets the newest rules.
@@ -85,7 +95,11 @@ func RulesForGroup(group Group) Rules {
 		rules.MaxUnavailable = true
 		return rules
 	}
-	rules.Group, rules.MaxUnavailable, rules.UnavailableFirst, rules.CompletesAlways = Group137, true, true, true
+	rules.MaxUnavailable, rules.UnavailableFirst, rules.CompletesAlways = true, true, true
+	if group == Group137 {
+		return rules
+	}
+	rules.Group, rules.BudgetAbovePartition, rules.ScalesDownFirst = Group138, true, true
 	return rules
 }
 

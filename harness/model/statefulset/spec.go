@@ -53,7 +53,15 @@ func (r Rules) MaxUnavailableOf(s Spec) int {
 	if !r.MaxUnavailable || s.Bare {
 		return 1
 	}
-	return max(1, s.MaxUnavailable.Of(s.Replicas, false))
+	return max(1, s.MaxUnavailable.Of(s.Replicas-r.budgetStart(s), false))
+}
+
+// budgetStart returns the index of the first pod that maxUnavailable applies to.
+func (r Rules) budgetStart(s Spec) int {
+	if r.BudgetAbovePartition {
+		return min(s.partition(), s.Replicas)
+	}
+	return 0
 }
 
 // A Set is the StatefulSet: its spec, its template, and the two fields of its status that

@@ -8,7 +8,7 @@ func (p *pass) update() {
 		return
 	}
 	unavailable, broken := 0, 0
-	for _, s := range p.replicas {
+	for _, s := range p.replicas[p.rules.budgetStart(p.set.Spec):] {
 		if p.rules.holdsUp(s.pod) {
 			unavailable++
 			if p.old(s) {

@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"cmp"
+
+	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// planVersionNotes returns the notes on the versions of a plan that the models do not cover.
+func planVersionNotes(p *plan.Plan) []string {
+	used := scenario.VersionSet{}
+	for _, c := range p.Cells {
+		for component, version := range c.Versions {
+			used.Add(component, version)
+			used.Add(component, c.Later[component]...)
+		}
+	}
+	return used.Notes()
+}
+
+// runVersionNotes returns the notes on the versions of runs that the models do not cover.
+func runVersionNotes(runs []report.Run) []string {
+	used := scenario.VersionSet{}
+	for _, r := range runs {
+		for _, c := range r.Header.Components {
+			used.Add(c.Name, cmp.Or(c.Base, c.Version))
+		}
+	}
+	return used.Notes()
+}

@@ -1,0 +1,92 @@
+package scenario
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/mesh"
+	"reckon.dev/reckon/harness/model/release"
+	"reckon.dev/reckon/harness/model/rollouts"
+)
+
+// Predict returns the prediction of s with a note on each version that the models do not fully
+// cover. Use it instead of s.Predict wherever a prediction is shown or judged.
+func Predict(s Scenario, in Input) (judge.Prediction, error) {
+	out, err := s.Predict(in)
+	if err != nil || len(out.Claims) == 0 {
+		return out, err
+	}
+	used := VersionSet{}
+	for component, version := range in.Versions {
+		used.Add(component, version)
+	}
+	if u, ok := s.(Upgrader); ok {
+		for component, versions := range u.Releases(in.Params) {
+			used.Add(component, versions...)
+		}
+	}
+	out.Notes = slices.Concat(used.Notes(), out.Notes)
+	return out, nil
+}
+
+// A VersionSet holds the versions that predictions are made for, by component.
+type VersionSet map[string][]string
+
+// Add adds versions of a component. A directory build counts as its base release, and an empty
+// version is ignored.
+func (s VersionSet) Add(component string, versions ...string) {
+	for _, version := range versions {
+		if v := ModelVersion(version); v != "" && !slices.Contains(s[component], v) {
+			s[component] = append(s[component], v)
+		}
+	}
+}
+
+// Notes returns a note for each version whose source was not compared with a model, and for
+// rules that no run has confirmed.
+func (s VersionSet) Notes() []string {
+	var out []string
+	for _, component := range slices.Sorted(maps.Keys(s)) {
+		for _, version := range s[component] {
+			for _, note := range []string{unreadNote(component, version), UnconfirmedNote(component, version)} {
+				if note != "" && !slices.Contains(out, note) {
+					out = append(out, note)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// unreadNote returns "" if the version's source was compared with the component's models, or if
+// the component has no model.
+func unreadNote(component, version string) string {
+	name, nearest, read := component, "the nearest modelled release", true
+	switch component {
+	case ArgoRollouts:
+		var rules rollouts.Rules
+		rules, read = rollouts.RulesFor(version)
+		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
+	case Kubernetes:
+		_, read = release.Find(version)
+		name = "Kubernetes"
+	case ControllerManager:
+		_, read = release.Find(version)
+	case Istiod:
+		read, nearest = mesh.IsRead(version), "the nearest modelled source, "+mesh.Source
+	}
+	if read {
+		return ""
+	}
+	return fmt.Sprintf("%s %s has not been compared with the model: the prediction uses %s", name, version, nearest)
+}
+
+// UnconfirmedNote returns a note if no run has confirmed the rules for a version, and "" otherwise.
+func UnconfirmedNote(component, version string) string {
+	if component != Kubernetes && component != ControllerManager || release.IsConfirmed(version) {
+		return ""
+	}
+	return release.Unconfirmed
+}
