@@ -31,6 +31,8 @@ func (a *anchors) write(node ast.Node) (ast.Node, error) {
 		return value, err
 	case *ast.AliasNode:
 		return a.alias(node)
+	case *ast.StringNode:
+		return resolveExponent(node), a.add(node, 1)
 	case *ast.SequenceNode:
 		for i := range node.Values {
 			if node.Values[i], err = a.write(node.Values[i]); err != nil {

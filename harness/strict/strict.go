@@ -407,6 +407,7 @@ func (n Node) checkStruct(t reflect.Type) error {
 		if !ok {
 			return n.child(key, kv.Key).Errorf("unknown field%s; expected one of %s", nearest.Hint(key, names), strings.Join(names, ", "))
 		}
+		kv.Value = keepText(kv.Value, f.Type)
 		if err := n.child(key, kv.Value).check(f.Type); err != nil {
 			return err
 		}
@@ -420,6 +421,7 @@ func (n Node) checkMap(t reflect.Type) error {
 		return n.Errorf("expected a mapping, got %s", n.brief())
 	}
 	for _, kv := range entries {
+		kv.Value = keepText(kv.Value, t.Elem())
 		if err := n.child(keyOf(kv), kv.Value).check(t.Elem()); err != nil {
 			return err
 		}
@@ -433,6 +435,7 @@ func (n Node) checkSlice(t reflect.Type) error {
 		return n.Errorf("expected a list, got %s", n.brief())
 	}
 	for i := range seq.Values {
+		seq.Values[i] = keepText(seq.Values[i], t.Elem())
 		if err := n.Index(i).check(t.Elem()); err != nil {
 			return err
 		}
