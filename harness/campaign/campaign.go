@@ -11,8 +11,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/nearest"
@@ -118,14 +120,27 @@ type Campaign struct {
 // Begin writes a new campaign below results, named by the time and the drill, and
 // takes hold of it.
 func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
+	if err := m.choose(cells); err != nil {
+		return nil, err
+	}
+	return m.create(results)
+}
+
+// choose sets the cells to run and their predictions. It can be slow, and writes nothing.
+func (m *Manifest) choose(cells []plan.Cell) error {
 	m.Format, m.PlanHash, m.Keys, m.Chosen = Format, m.Plan.Hash(), map[string]Key{}, nil
 	for _, c := range cells {
 		key, err := KeyOf(c)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		m.Chosen, m.Keys[c.Name] = append(m.Chosen, c.Name), key
 	}
+	return nil
+}
+
+// create writes the campaign's directory and locks it.
+func (m *Manifest) create(results string) (*Campaign, error) {
 	name := m.Began.UTC().Format(engine.TimeFormat) + "-" + m.Plan.Drill
 	if m.Part != nil {
 		name += fmt.Sprintf("-%d-of-%d", m.Part.Shard.Number, m.Part.Shard.Of)
@@ -139,15 +154,15 @@ func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
 	if err != nil {
 		return nil, err
 	}
-	raw, err := json.MarshalIndent(&m, "", "  ")
+	raw, err := json.MarshalIndent(m, "", "  ")
 	if err == nil {
 		err = durable.WriteFile(filepath.Join(dir, manifestFile), append(raw, '\n'))
 	}
 	if err != nil {
 		h.release()
-		return nil, fmt.Errorf("the campaign's manifest: %w", err)
+		return nil, errors.Join(fmt.Errorf("the campaign's manifest: %w", err), os.RemoveAll(dir))
 	}
-	return &Campaign{m, h}, nil
+	return &Campaign{*m, h}, nil
 }
 
 // makeDir makes a directory that was not there.
@@ -260,7 +275,7 @@ func List(results string) ([]*Manifest, error) {
 }
 
 func read(file string) (*Manifest, error) {
-	raw, err := os.ReadFile(file)
+	raw, err := bounded.ReadFile(file, engine.MaxJSONSize)
 	if err != nil {
 		return nil, err
 	}
@@ -271,5 +286,34 @@ func read(file string) (*Manifest, error) {
 	if m.Format != Format || m.Plan == nil {
 		return nil, fmt.Errorf("%s has the format %q, expected %s: another version of reckon wrote it", file, m.Format, Format)
 	}
+	if err := m.validate(); err != nil {
+		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)
+	}
 	return m, nil
+}
+
+// maxRuns limits the runs of a stored campaign, which are all listed in memory.
+const maxRuns = 1_000_000
+
+// validate checks the stored fields that become directory names or loop bounds. The file may come
+// from another machine.
+func (m *Manifest) validate() error {
+	names := [][2]string{{"id", m.ID}, {"plan.drill", m.Plan.Drill}}
+	runs := 0
+	for i, c := range m.Plan.Cells {
+		names = append(names, [2]string{fmt.Sprintf("plan.cells[%d].drill", i), c.Drill})
+		if c.Repeat < 0 || c.Repeat > maxRuns-runs {
+			return fmt.Errorf("plan.cells[%d].repeat is %d, expected 1 to %d runs in the whole campaign", i, c.Repeat, maxRuns)
+		}
+		runs += c.Repeat
+	}
+	for _, name := range names {
+		if strings.ContainsAny(name[1], "/\\\x00") || name[1] == ".." {
+			return fmt.Errorf("%s is %q, expected a name and not a path", name[0], name[1])
+		}
+	}
+	if m.Part != nil && m.Part.Shard.Of > len(m.Part.Cells) {
+		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.Part.Shard, len(m.Part.Cells))
+	}
+	return nil
 }

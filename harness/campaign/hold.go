@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/filelock"
 	"reckon.dev/reckon/harness/process"
 )
@@ -60,7 +61,7 @@ func (h *hold) release() {
 
 // holder is who a lock says holds it, zero if it says nobody.
 func holder(path string) process.Identity {
-	raw, err := os.ReadFile(path)
+	raw, err := bounded.ReadFile(path, 4*bounded.KiB)
 	if err != nil {
 		return process.Identity{}
 	}

@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,7 +16,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/interrupt"
 	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/report"
 )
 
 // Part says that a campaign is a shard of one that several machines run.
@@ -62,6 +65,10 @@ func below(path string) ([]Piece, error) {
 	if m, results, ok := At(path); ok {
 		return []Piece{{m, results}}, nil
 	}
+	if file := filepath.Join(path, manifestFile); exists(file) {
+		_, err := read(file)
+		return nil, err
+	}
 	var out []Piece
 	err := filepath.WalkDir(path, func(at string, entry fs.DirEntry, err error) error {
 		switch {
@@ -82,6 +89,11 @@ func below(path string) ([]Piece, error) {
 		return nil
 	})
 	return out, err
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }
 
 // PiecesError says that campaigns are no pieces of one.
@@ -171,54 +183,55 @@ func (p Piece) together() []string {
 	return out
 }
 
-// Merge makes one campaign below results out of pieces that fit together. Their runs are
-// copied, and judged by today's models; each in lost is a recording that cannot be.
-func Merge(results string, pieces []Piece, began time.Time, reckon string) (c *Campaign, done []Run, lost []string, err error) {
+// Merge makes one campaign below results out of pieces that fit together. It judges their runs
+// again and copies them. Each entry of lost names a run whose recording is missing or damaged.
+// After an error, including the end of ctx, nothing of the new campaign is left.
+func Merge(ctx context.Context, results string, pieces []Piece, began time.Time, reckon string) (c *Campaign, done []Run, lost []string, err error) {
 	first := pieces[0]
-	m := Manifest{Began: began, Reckon: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
-	cells := slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool { return !slices.Contains(first.together(), c.Name) })
-	if c, err = Begin(results, m, cells); err != nil {
+	m, err := interrupt.Call(ctx, func() (*Manifest, error) {
+		m := &Manifest{Began: began, Reckon: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
+		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool { return !slices.Contains(first.together(), c.Name) }))
+	})
+	if err != nil {
 		return nil, nil, nil, err
 	}
-	if done, lost, err = c.adopt(results, pieces); err != nil {
+	if c, err = m.create(results); err != nil {
+		return nil, nil, nil, err
+	}
+	done, lost, err = c.adopt(ctx, results, pieces)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, nil, nil, errors.Join(err, c.discard(results))
 	}
 	return c, done, lost, nil
 }
 
 // adopt copies the runs of pieces, as many at a time as there are processors.
-func (c *Campaign) adopt(results string, pieces []Piece) (done []Run, lost []string, err error) {
+func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (done []Run, lost []string, err error) {
 	all := c.All()
+	sources, err := interrupt.Call(ctx, func() ([]engine.RunDir, error) { return findRuns(all, pieces) })
+	if err != nil {
+		return nil, nil, err
+	}
 	runs, broken := make([]*Run, len(all)), make([]string, len(all))
-	var g errgroup.Group
+	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
-	for _, p := range pieces {
-		dirs, err := runDirs(p.Results, p.ID)
-		if err != nil {
-			return nil, nil, err
+	for i, l := range all {
+		if sources[i] == "" {
+			continue
 		}
-		for i, l := range all {
-			source := counting(dirs[slot{l.Cell.Name, l.Repetition}])
-			if source == "" {
-				continue
+		g.Go(func() error {
+			r, err := interrupt.Call(ctx, func() (report.Run, error) { return judgeAs(sources[i], l) })
+			if err != nil {
+				broken[i] = fmt.Sprintf("%s cannot be judged: %v", sources[i], err)
+				return ctx.Err()
 			}
-			g.Go(func() error {
-				dir, err := engine.CopyRun(source, results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell}, c.Began)
-				if err != nil {
-					return err
-				}
-				r, err := engine.Judge(dir, engine.Prediction)
-				if err = cmp.Or(err, engine.IsOf(r, l.Cell, l.Repetition)); err != nil {
-					broken[i] = fmt.Sprintf("%s cannot be judged: %v", source, err)
-					return os.RemoveAll(string(dir))
-				}
-				if err := engine.WriteReports(dir, r); err != nil {
-					return err
-				}
-				runs[i] = &Run{Cell: l.Cell, Repetition: l.Repetition, Dir: dir, Report: withoutSeries(r)}
-				return nil
-			})
-		}
+			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell}, c.Began)
+			if err != nil {
+				return err
+			}
+			runs[i] = &Run{Cell: l.Cell, Repetition: l.Repetition, Dir: dir, Report: withoutSeries(r)}
+			return engine.WriteReports(dir, r)
+		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, nil, err
@@ -232,6 +245,30 @@ func (c *Campaign) adopt(results string, pieces []Piece) (done []Run, lost []str
 		}
 	}
 	return done, lost, nil
+}
+
+// findRuns returns the directory of each run, or "" if no piece has a verdict for it.
+func findRuns(runs []Left, pieces []Piece) ([]engine.RunDir, error) {
+	out := make([]engine.RunDir, len(runs))
+	for _, p := range pieces {
+		dirs, err := runDirs(p.Results, p.ID)
+		if err != nil {
+			return nil, err
+		}
+		for i, l := range runs {
+			out[i] = cmp.Or(out[i], counting(dirs[slot{l.Cell.Name, l.Repetition}]))
+		}
+	}
+	return out, nil
+}
+
+// judgeAs judges the recording in dir and checks that it belongs to the given run.
+func judgeAs(dir engine.RunDir, l Left) (report.Run, error) {
+	r, err := engine.Judge(dir, engine.Prediction)
+	if err = cmp.Or(err, engine.IsOf(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
+		r.Turns() // slow and cached: compute it here, so that writing the reports is quick
+	}
+	return r, err
 }
 
 // discard removes a campaign with its runs.

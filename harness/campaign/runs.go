@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/plan"
@@ -188,7 +189,7 @@ func (e *otherVerdict) Error() string {
 
 func readVerdict(dir engine.RunDir) ([]byte, judge.Verdict, error) {
 	var v judge.Verdict
-	text, err := os.ReadFile(dir.File(engine.VerdictFile))
+	text, err := bounded.ReadFile(dir.File(engine.VerdictFile), engine.MaxJSONSize)
 	if err != nil {
 		return nil, v, err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/utils/clock"
 
+	"reckon.dev/reckon/harness/interrupt"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/toolchain"
@@ -56,12 +57,15 @@ func Main(ctx context.Context, args []string, streams IO) int {
 
 // complaint is a message on standard error. It may quote files, whose control characters
 // must not reach a terminal; logs are quoted by lines.
-func complaint(w io.Writer, text string) {
+func complaint(w io.Writer, text string) { fmt.Fprintln(w, "reckon: "+escapeLines(text)) }
+
+// escapeLines applies report.Visible to each line of text.
+func escapeLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
 		lines[i] = report.Visible(lines[i])
 	}
-	fmt.Fprintln(w, "reckon: "+strings.Join(lines, "\n"))
+	return strings.Join(lines, "\n")
 }
 
 // endings are the signals that end a command with its clean-up. A hang-up is
@@ -128,22 +132,11 @@ func endsAtOnce(cmd *cobra.Command) *cobra.Command {
 // atOnce runs what only reads and computes, and does not wait for it when the command is
 // interrupted: a pipe that nobody writes to, or a fleet of thousands, would keep us.
 func atOnce[T any](ctx context.Context, do func() (T, error)) (T, error) {
-	type result struct {
-		value T
-		err   error
+	value, err := interrupt.Call(ctx, do)
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		return value, errInterrupted
 	}
-	done := make(chan result, 1)
-	go func() {
-		value, err := do()
-		done <- result{value, err}
-	}()
-	select {
-	case r := <-done:
-		return r.value, r.err
-	case <-ctx.Done():
-		var none T
-		return none, errInterrupted
-	}
+	return value, err
 }
 
 // group makes a command whose work is done by its subcommands: on its own it

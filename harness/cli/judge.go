@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
@@ -75,13 +76,13 @@ func checkRunDir(dir string) error {
 
 // noteChange says when today's verdict differs from the recorded one.
 func (a *app) noteChange(dir string, v judge.Verdict) {
-	old, err := os.ReadFile(engine.RunDir(dir).File(engine.VerdictFile))
+	old, err := bounded.ReadFile(engine.RunDir(dir).File(engine.VerdictFile), engine.MaxJSONSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
 	now, renderErr := verdictText(v)
 	if err == nil && renderErr == nil && string(old) != now {
-		fmt.Fprintf(a.Err, "reckon: %s: the verdict differs from the one in %s\n", dir, engine.VerdictFile)
+		complaint(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }
 

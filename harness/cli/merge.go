@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/campaign"
+	"reckon.dev/reckon/harness/interrupt"
 	"reckon.dev/reckon/harness/suite"
 )
 
@@ -26,14 +28,14 @@ a campaign's own directory. Runs are copied below RESULTS and judged anew.
 Every cell must be there once, of the same plan. What lacks is named, and can be
 run here: ` + "`reckon run --resume`" + `.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid),
+` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted),
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.results == "" {
 				return usage(errors.New("--results: the directory is missing"))
 			}
-			return a.merge(args, f)
+			return a.merge(cmd.Context(), args, f)
 		},
 	}
 	resultsFlag(cmd, &f.results)
@@ -41,8 +43,8 @@ run here: ` + "`reckon run --resume`" + `.
 	return cmd
 }
 
-func (a *app) merge(paths []string, f *runFlags) error {
-	pieces, err := campaign.Pieces(paths)
+func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
+	pieces, err := interrupt.Call(ctx, func() ([]campaign.Piece, error) { return campaign.Pieces(paths) })
 	if err != nil {
 		return usage(err)
 	}
@@ -54,7 +56,7 @@ func (a *app) merge(paths []string, f *runFlags) error {
 	if err != nil {
 		return usage(err)
 	}
-	c, done, lost, err := campaign.Merge(f.results, pieces, a.Clock.Now(), ownVersion())
+	c, done, lost, err := campaign.Merge(ctx, f.results, pieces, a.Clock.Now(), ownVersion())
 	if err != nil {
 		return &exitError{ExitInvalid, err}
 	}

@@ -50,7 +50,7 @@ func (s *status) line(format string, args ...any) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.print(format, args...)
+	s.print("%s", escapeLines(fmt.Sprintf(format, args...)))
 	s.showBottom()
 }
 

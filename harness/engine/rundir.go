@@ -1,15 +1,18 @@
 package engine
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/recording"
@@ -27,6 +30,14 @@ const (
 	latestLink    = "latest"
 )
 
+// Size limits of stored results.
+const (
+	// MaxJSONSize applies to plan.json, verdict.json and campaign.json.
+	MaxJSONSize = 256 * bounded.MiB
+	// MaxFileSize applies to a compressed recording and to each log file.
+	MaxFileSize = bounded.GiB
+)
+
 // TimeFormat begins the names of directories, in UTC, so that they sort by time.
 const TimeFormat = "20060102T150405Z"
 
@@ -39,7 +50,7 @@ func (d RunDir) File(name string) string { return filepath.Join(string(d), name)
 // openRecording opens the run's recording. Away from a checkout, some of results/baselines
 // are in the program.
 func (d RunDir) openRecording() (fs.File, error) {
-	f, err := os.Open(d.File(RecordingFile))
+	f, err := bounded.Open(d.File(RecordingFile), MaxFileSize)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
@@ -91,29 +102,66 @@ func slug(c plan.Cell) string {
 	const longest = 120
 	s := c.Slug()
 	if !strings.HasPrefix(s, c.Drill) {
-		s = c.Drill + "-" + s
+		s = plan.Cell{Name: c.Drill}.Slug() + "-" + s // a stored drill name must not form a path
 	}
 	return strings.TrimRight(s[:min(len(s), longest)], "-.")
 }
 
-// CopyRun makes a directory with the recording and the logs of a run that was made
-// elsewhere. What is said of them is for the caller to make anew.
-func CopyRun(from RunDir, results string, p RunPlan, now time.Time) (RunDir, error) {
+// CopyRun makes a run directory with the recording and the logs of a run from another machine. The
+// caller writes the reports. After an error, nothing is left of the directory.
+func CopyRun(ctx context.Context, from RunDir, results string, p RunPlan, now time.Time) (RunDir, error) {
 	dir, err := NewRunDir(results, p, now)
-	if err != nil {
-		return "", err
-	}
-	recorded, err := os.ReadFile(from.File(RecordingFile))
 	if err == nil {
-		err = durable.WriteFile(dir.File(RecordingFile), recorded)
+		err = copyFile(ctx, from.File(RecordingFile), dir.File(RecordingFile))
 	}
-	if _, missing := os.Stat(from.File(LogDir)); err == nil && missing == nil {
-		err = os.CopyFS(dir.File(LogDir), os.DirFS(from.File(LogDir)))
+	if err == nil {
+		err = copyLogs(ctx, from.File(LogDir), dir.File(LogDir))
 	}
 	if err != nil {
 		return "", errors.Join(fmt.Errorf("copying the run %s: %w", from, err), os.RemoveAll(string(dir)))
 	}
 	return dir, nil
+}
+
+// copyLogs copies the regular files below from, if it exists. It skips symbolic links, which could
+// pull unrelated files into the results, and files above the size limit.
+func copyLogs(ctx context.Context, from, to string) error {
+	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
+		target := filepath.Join(to, strings.TrimPrefix(path, from))
+		switch {
+		case err != nil:
+		case entry.IsDir():
+			err = os.MkdirAll(target, 0o755)
+		case entry.Type().IsRegular() && path != from:
+			err = copyFile(ctx, path, target)
+		}
+		if errors.Is(err, bounded.ErrTooLarge) || path == from && errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// copyFile copies a file in chunks, so that it stops promptly when ctx ends.
+func copyFile(ctx context.Context, from, to string) error {
+	in, err := bounded.Open(from, MaxFileSize)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	for err == nil {
+		if err = ctx.Err(); err == nil {
+			_, err = io.CopyN(out, in, int64(16*bounded.MiB))
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
 }
 
 func (d RunDir) writePlan(p RunPlan) error {
@@ -130,7 +178,7 @@ func (d RunDir) writePlan(p RunPlan) error {
 // Plan reads plan.json.
 func (d RunDir) Plan() (RunPlan, error) {
 	var p RunPlan
-	raw, err := os.ReadFile(d.File(PlanFile))
+	raw, err := bounded.ReadFile(d.File(PlanFile), MaxJSONSize)
 	if err != nil {
 		return p, err
 	}

@@ -29,6 +29,15 @@ var (
 // maxLine bounds one line; an API object is at most 1.5 MiB in etcd.
 const maxLine = 16 << 20
 
+// A small compressed file can expand without bound, so the reader limits what it decompresses.
+const (
+	maxBytes = 8 << 30
+	maxFacts = 20_000_000
+)
+
+// ErrTooLarge is returned for a recording that exceeds the reader's limits.
+var ErrTooLarge = fmt.Errorf("the recording exceeds the limit of %d records or %d GiB uncompressed", maxFacts, maxBytes>>30)
+
 // otherFormat is of a recording that another version of reckon made.
 type otherFormat struct{ format string }
 
@@ -144,7 +153,9 @@ func (r *Reader) Next() (Fact, error) {
 		return Fact{}, r.end(*l.Trailer)
 	}
 	r.account(text)
-	r.facts++
+	if r.facts++; r.facts > maxFacts || r.bytes > maxBytes {
+		return Fact{}, ErrTooLarge
+	}
 	return l.Fact, nil
 }
 
