@@ -240,7 +240,7 @@ func md(s string) string {
 			b.WriteRune(r)
 		}
 	}
-	return b.String()
+	return escapeMentions(b.String())
 }
 
 // digest of one binary of a component.

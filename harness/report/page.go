@@ -8,8 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Visible makes control characters of a text from elsewhere readable, so that it cannot
-// steer a terminal.
+// Visible escapes control characters and CI commands in one line of untrusted text.
 func Visible(s string) string { return visible(s) }
 
 // Page writes what is no verdict (lists, plans, answer keys): text and tables that are no

@@ -134,8 +134,12 @@ func wrap(s string, width int) []string {
 		}
 		for n > width && width > 0 {
 			runes := []rune(w)
-			lines, w = append(lines, string(runes[:width])), string(runes[width:])
-			n = len(runes) - width
+			end := width
+			if end > 1 && lineCommand.MatchString(string(runes[end:min(end+3, n)])) {
+				end-- // the next line must not start with a CI command
+			}
+			lines, w = append(lines, string(runes[:end])), string(runes[end:])
+			n = len(runes) - end
 		}
 		if used > 0 {
 			line, used = line+" ", used+1
