@@ -20,6 +20,9 @@ import (
 // mostReplicas is that of the parameter.
 const mostReplicas = 500
 
+// maxScriptMoves limits a written script: the time to simulate it grows faster than its length.
+const maxScriptMoves = 200
+
 // Params are the scenario's parameters.
 type Params struct {
 	subject.Manifest
@@ -109,7 +112,15 @@ func (p *Params) Check(on moves.Setting) error {
 	if len(p.Script) == 0 {
 		return scenario.Refuse("script", "has no move; %s", expected())
 	}
+	if len(p.Script) > maxScriptMoves && p.Found == nil {
+		return scenario.Refuse("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
+	}
 	for i, move := range p.Script {
+		if move.Steps != nil {
+			if err := move.Steps.CheckLength(fmt.Sprintf("script[%d].steps", i)); err != nil {
+				return err
+			}
+		}
 		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
 			return scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
 		}

@@ -152,9 +152,23 @@ func (s Step) count() int {
 	return n
 }
 
+// maxSteps limits the canary steps: the time to simulate them grows faster than their number.
+const maxSteps = 500
+
+// CheckLength returns an error about field if there are too many steps to simulate.
+func (s Steps) CheckLength(field string) error {
+	if len(s) > maxSteps {
+		return scenario.Refuse(field, "%d steps exceed the limit of %d", len(s), maxSteps)
+	}
+	return nil
+}
+
 // Check follows the controller's own validation: weights of 0 to 100, in any
 // order, and no negative numbers (pkg/apis/rollouts/validation/validation.go:309-339, v1.8.2).
 func (s Steps) Check() error {
+	if err := s.CheckLength("steps"); err != nil {
+		return err
+	}
 	for i, step := range s {
 		field := fmt.Sprintf("steps[%d]", i)
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > 100) {
