@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/evidence"
 	"reckon.dev/reckon/harness/plan"
@@ -46,8 +46,8 @@ func newImport(a *app) *cobra.Command {
 		Short: "Judge evidence that you have: a controller's log, a watch, istiod's gauges",
 		Long: `Make an ordinary run of what was kept of an incident, and judge it:
 
-  the log of Argo Rollouts, as text or JSON
-  kubectl get -w --output-watch-events -o json, of Rollouts, ReplicaSets and routes
+  the log of Argo Rollouts, as text, JSON or CSV
+  kubectl get -w --output-watch-events -o json, of Rollouts, ReplicaSets, Pods and routes
   sum by (pod) (pilot_xds), as a range query of Prometheus or as Grafana's CSV
 
 What the evidence cannot answer is said first, and is never counted as held.
@@ -100,27 +100,46 @@ func (f *importFlags) check(files []evidence.File, given func(flag string) bool)
 	return err
 }
 
-// largestEvidence is in bytes: all of a file is held in memory.
-const largestEvidence = 512 << 20
+// Size limits of evidence, which is held in memory.
+const (
+	maxEvidenceFile  = 512 * bounded.MiB
+	maxEvidenceTotal = bounded.GiB
+	shortenEvidence  = "shorten it to the time of the incident, or to the Rollout's lines"
+)
+
+// checkEvidenceSize rejects files that are too large together, before any of them is read.
+func checkEvidenceSize(paths []string) error {
+	var total bounded.Size
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			total += bounded.Size(info.Size())
+		}
+	}
+	if len(paths) > 1 && total > maxEvidenceTotal {
+		return fmt.Errorf("the input is larger than the limit of %s for all files together: %s", maxEvidenceTotal, shortenEvidence)
+	}
+	return nil
+}
 
 func readEvidence(paths []string) ([]evidence.File, error) {
+	if err := checkEvidenceSize(paths); err != nil {
+		return nil, err
+	}
 	var out []evidence.File
-	for _, path := range paths {
-		in, name := os.Stdin, "standard input"
-		if path != "-" {
-			f, err := os.Open(path)
-			if err != nil {
-				return nil, err
-			}
-			defer f.Close()
-			in, name = f, path
+	for _, name := range paths {
+		var text []byte
+		var err error
+		if name == "-" {
+			name = "standard input"
+			text, err = bounded.ReadAll(os.Stdin, name, maxEvidenceFile)
+		} else {
+			text, err = bounded.ReadPath(name, maxEvidenceFile)
 		}
-		text, err := io.ReadAll(io.LimitReader(in, largestEvidence+1))
+		if errors.Is(err, bounded.ErrTooLarge) {
+			return nil, fmt.Errorf("%w: %s", err, shortenEvidence)
+		}
 		if err != nil {
 			return nil, err
-		}
-		if len(text) > largestEvidence {
-			return nil, fmt.Errorf("%s has more than %d MiB: cut it to the time, or to the Rollout's lines", name, largestEvidence>>20)
 		}
 		if bytes.HasPrefix(text, []byte("\x1f\x8b")) {
 			return nil, fmt.Errorf("%s is compressed: zcat FILE | reckon import -", name)

@@ -53,9 +53,45 @@ var signs = []struct {
 	*regexp.Regexp
 }{
 	{Log, regexp.MustCompile(`"resultType"\s*:\s*"streams"`)},
-	{Gauges, regexp.MustCompile(`(?i)^\s*(sep=.\s+)?"?time"? *[,;\t]|^\s*\{\s*"(status|data|resultType)"|^\s*\[\s*\{\s*"metric"`)},
+	{Gauges, regexp.MustCompile(`^\s*\{\s*"status"\s*:\s*"(success|error)"`)},
 	{Watch, regexp.MustCompile(`^\s*\{\s*"(apiVersion|kind|object"\s*:\s*\{|type"\s*:\s*"[A-Z]+")`)},
-	{Log, regexp.MustCompile(`\bmsg(=|\\?"\s*:)`)},
+	{Log, regexp.MustCompile(`\bmsg(=|\\?"+\s*:)|"(jsonPayload|textPayload|_source)"\s*:|` + updateMessage)},
+	{Gauges, regexp.MustCompile(`^\s*\{\s*"(status|data|resultType|result)"|"metric"\s*:\s*\{`)},
+}
+
+// kind detects the kind of a file from its start, and returns "" if it is unknown.
+func (f File) kind() Kind {
+	start := f.Text[:min(len(f.Text), 1<<20)]
+	for _, s := range signs {
+		if s.Match(start) {
+			return s.Kind
+		}
+	}
+	start = normalizeNewlines(start)
+	if _, ok := findLogHeader(start); ok {
+		return Log
+	}
+	if _, ok := findGaugeHeader(start); ok {
+		return Gauges
+	}
+	return ""
+}
+
+// normalizeNewlines rewrites a text in which lines end with CR alone.
+func normalizeNewlines(text []byte) []byte {
+	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
+		return text
+	}
+	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
+}
+
+// firstLine quotes the start of the first line that is not blank, for error messages.
+func (f File) firstLine() string {
+	text := bytes.TrimSpace(f.Text)
+	if end := bytes.IndexAny(text, "\r\n"); end >= 0 {
+		text = text[:end]
+	}
+	return fmt.Sprintf("%.60q", text)
 }
 
 // empty is a watch of a kind that the namespace has none of.
@@ -65,17 +101,12 @@ func (f File) empty() bool { return len(bytes.TrimSpace(f.Text)) == 0 }
 func KindOf(files []File) (Kind, error) {
 	var out Kind
 	for _, f := range files {
-		var kind Kind
-		for _, s := range signs {
-			if kind == "" && s.Match(f.Text[:min(len(f.Text), 1<<20)]) {
-				kind = s.Kind
-			}
-		}
+		kind := f.kind()
 		switch {
 		case f.empty():
 			continue
 		case kind == "":
-			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or Grafana's CSV with Time first", f.Name)
+			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or CSV with a header row, a time column and one column for each pod; the file starts with %s", f.Name, f.firstLine())
 		case out != "" && kind != out:
 			return "", fmt.Errorf("%s is %s, and %s %s: import them one after the other", files[0].Name, out, f.Name, kind)
 		}
@@ -111,6 +142,9 @@ func Record(files []File, known Known, reckon string) (recording.Header, []byte,
 		return recording.Header{}, nil, err
 	}
 	files = slices.DeleteFunc(slices.Clone(files), File.empty)
+	for i := range files {
+		files[i].Text = normalizeNewlines(files[i].Text)
+	}
 	a, err := map[Kind]func([]File, Known) (account, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, known)
 	if err != nil {
 		return recording.Header{}, nil, err

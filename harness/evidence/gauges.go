@@ -17,16 +17,21 @@ const longest = 24 * time.Hour
 
 // readGauges tells which replicas there were when, and how uneven they were.
 func readGauges(files []File, known Known) (account, error) {
-	all := table{}
+	all, notes := table{}, []string(nil)
 	for _, f := range files {
-		t, err := tableOf(f)
+		t, more, err := tableOf(f)
 		if err != nil {
 			return account{}, err
 		}
+		notes = append(notes, more...)
 		for at, row := range t {
 			maps.Copy(row, all[at])
 			all[at] = row
 		}
+	}
+	suspects, err := all.checkAggregates()
+	if err != nil {
+		return account{}, fmt.Errorf("%s: %w", names(files), err)
 	}
 	times, pods := all.whole()
 	switch {
@@ -37,7 +42,7 @@ func readGauges(files []File, known Known) (account, error) {
 	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > longest:
 		return account{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
 	}
-	g := gauges{Fleet: imported.Fleet{ConnectionAge: scenario.Duration(known.ConnectionAge), RequestLimit: known.RequestLimit}}
+	g := gauges{Fleet: imported.Fleet{ConnectionAge: scenario.Duration(known.ConnectionAge), RequestLimit: known.RequestLimit, Notes: append(notes, suspects...)}}
 	var steps []time.Duration
 	for i, at := range times {
 		g.read(time.Duration(at-times[0])*time.Millisecond, all[at])

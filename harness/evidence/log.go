@@ -21,20 +21,24 @@ import (
 // What the controller says at level info, from v1.7 to v1.10.
 var (
 	starts    = regexp.MustCompile(`Argo Rollouts (?:controller )?starting.*?(v\d+\.\d+\.\d+)`)
-	updated   = regexp.MustCompile(`^Rollout updated to revision (\d+)`)
+	updated   = regexp.MustCompile(`^` + updateMessage + ` (\d+)`)
 	completed = regexp.MustCompile(`^Rollout completed update to revision \d+ \(\w+\): (.*)`)
 	scaled    = regexp.MustCompile(`^Scaled \w+ ReplicaSet \S+ \(revision (\d+)\) from (\d+) to (\d+)`)
 	weighed   = regexp.MustCompile(`^(?:Previous|New) weights: &TrafficWeights\{Canary:WeightDestination\{Weight:(\d+)`)
 )
 
 const (
-	patched  = "Patched: "
-	inWindow = "Rollback within the window"
+	updateMessage = "Rollout updated to revision"
+	patched       = "Patched: "
+	inWindow      = "Rollback within the window"
 )
 
 // readLog tells one update of one Rollout.
 func readLog(files []File, known Known) (account, error) {
-	all := linesOf(files)
+	all, err := linesOf(files)
+	if err != nil {
+		return account{}, err
+	}
 	lines, revision, err := updateIn(files, all, known)
 	if err != nil {
 		return account{}, err
@@ -71,12 +75,13 @@ func readLog(files []File, known Known) (account, error) {
 func updateIn(files []File, all []line, known Known) (lines []line, revision int, err error) {
 	var rollouts []string
 	for _, l := range all {
-		if updated.MatchString(l.Msg) {
+		if updated.MatchString(l.Msg) && l.Rollout != "" {
 			rollouts = append(rollouts, l.about())
 		}
 	}
 	if len(rollouts) == 0 {
-		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says \"Rollout updated to revision\"; expected the log at level info, from before the update on", names(files), seen.ErrNothing, len(all))
+		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says %q; expected the log at level info, from before the update on. "+
+			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods", names(files), seen.ErrNothing, len(all), updateMessage)
 	}
 	name, err := choose(files, rollouts, known.Name)
 	if err != nil {

@@ -27,15 +27,28 @@ import (
 // resources are those that tell of a Rollout, by kind.
 var resources = map[string]string{
 	"Rollout": moves.Rollouts, "ReplicaSet": moves.ReplicaSets, "Service": moves.Services, "VirtualService": moves.VirtualServices,
-	"DestinationRule": moves.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": moves.AnalysisRuns,
+	"DestinationRule": moves.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": moves.AnalysisRuns, "Pod": moves.Pods,
 }
 
 // readWatch tells what `reckon watch` would have.
 func readWatch(files []File, known Known) (account, error) {
-	states, err := statesOf(files)
+	states, cut, err := statesOf(files)
 	if err != nil {
 		return account{}, err
 	}
+	if cut == nil {
+		return describeStates(files, states, known, "")
+	}
+	states = slices.DeleteFunc(states, func(o recording.Object) bool { return o.RV > cut.completeTo })
+	a, err := describeStates(files, states, known, cut.String())
+	if err != nil {
+		return account{}, fmt.Errorf("%s, so later changes in all files are left out: %w", cut, err)
+	}
+	return a, nil
+}
+
+// describeStates builds the account of a watch. cut is why the states end early, if they do.
+func describeStates(files []File, states []recording.Object, known Known, cut string) (account, error) {
 	unseen := map[string]string{}
 	for _, resource := range resources {
 		unseen[resource] = "the files have no " + resource
@@ -70,10 +83,13 @@ func readWatch(files []File, known Known) (account, error) {
 	if err != nil {
 		return account{}, fmt.Errorf("%s: %w", about, err)
 	}
-	story.Params.Found.Unseen = unseen
+	found := story.Params.Found
+	if found.Unseen = unseen; cut != "" {
+		found.Cut, found.Truncated = strings.TrimPrefix(found.Cut+"; "+cut, "; "), true
+	}
 	return account{
 		scenario: rollout.Scenario{}, params: story.Params, about: about, version: known.Version, base: base,
-		limits: "the order is the store's; times are the seconds that objects carry, and a watch that was cut does not show",
+		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
 		write:  func(w *recording.Writer) error { return story.Write(tape, namespace, name, w) },
 	}, nil
 }
@@ -96,26 +112,60 @@ func routesEndEarly(states []recording.Object, rollout string) bool {
 	return false
 }
 
-// statesOf are those of all files, in the order of the store. One that Ctrl-C cut is left out.
-func statesOf(files []File) ([]recording.Object, error) {
-	var out []recording.Object
+// truncation is the place where a file ends within an object, as it can after Ctrl-C.
+type truncation struct {
+	file string
+	line int
+	// completeTo is the last resourceVersion up to which the file has every change.
+	completeTo uint64
+}
+
+func (t *truncation) String() string {
+	return fmt.Sprintf("%s ends within an object (line %d)", t.file, t.line)
+}
+
+// statesOf returns the states in all files in the order of the store, and the earliest truncation.
+func statesOf(files []File) (out []recording.Object, earliest *truncation, err error) {
 	for _, f := range files {
-		for d := json.NewDecoder(bytes.NewReader(f.Text)); ; {
-			var raw json.RawMessage
-			err := d.Decode(&raw)
-			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-				break
-			}
-			if err == nil {
-				out, err = appendStates(out, raw, recording.Modified)
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%s:%d: %w; expected what `kubectl get -w -o json` prints", f.Name, 1+bytes.Count(f.Text[:d.InputOffset()], []byte("\n")), err)
-			}
+		states, cut, err := readStates(f)
+		if err != nil {
+			return nil, nil, err
+		}
+		if out = append(out, states...); cut != nil && (earliest == nil || cut.completeTo < earliest.completeTo) {
+			earliest = cut
 		}
 	}
 	slices.SortStableFunc(out, func(a, b recording.Object) int { return cmp.Compare(a.RV, b.RV) })
-	return slices.CompactFunc(out, func(a, b recording.Object) bool { return a.RV == b.RV && a.Change == b.Change }), nil
+	return slices.CompactFunc(out, func(a, b recording.Object) bool { return a.RV == b.RV && a.Change == b.Change }), earliest, nil
+}
+
+var resourceVersion = regexp.MustCompile(`"resourceVersion"\s*:\s*"([1-9]\d{0,18})"`)
+
+func readStates(f File) (out []recording.Object, cut *truncation, err error) {
+	text := bytes.TrimRight(f.Text, " \t\r\n")
+	lineAt := func(offset int64) int { return 1 + bytes.Count(text[:offset], []byte("\n")) }
+	for d := json.NewDecoder(bytes.NewReader(text)); ; {
+		var raw json.RawMessage
+		start := d.InputOffset()
+		switch err = d.Decode(&raw); {
+		case errors.Is(err, io.EOF):
+			return out, nil, nil
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			cut = &truncation{file: f.Name, line: lineAt(int64(len(text)))}
+			if m := resourceVersion.FindSubmatch(text[start:]); m != nil && !bytes.Contains(text[start:], []byte(`"items"`)) {
+				lost, _ := strconv.ParseUint(string(m[1]), 10, 64) // 19 digits always fit
+				cut.completeTo = lost - 1
+			} else if len(out) > 0 {
+				cut.completeTo = out[len(out)-1].RV
+			}
+			return out, cut, nil
+		case err == nil:
+			out, err = appendStates(out, raw, recording.Modified)
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s:%d: %w; expected what `kubectl get -w -o json` prints", f.Name, lineAt(d.InputOffset()), err)
+		}
+	}
 }
 
 // appendStates takes an event, a list or an object.
@@ -150,9 +200,13 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	if o.RV, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
 		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
 	}
+	trim := recorder.TrimForeign // both drop the environment of containers, which may hold secrets
+	if o.Resource == moves.Pods {
+		trim = recorder.TrimPod
+	}
 	var compact bytes.Buffer
 	if err = json.Compact(&compact, raw); err == nil {
-		o.Body, err = recorder.TrimForeign(nil, compact.Bytes()) // the environment of pods may hold secrets
+		o.Body, err = trim(nil, compact.Bytes())
 	}
 	return append(out, o), err
 }

@@ -30,6 +30,8 @@ type Fleet struct {
 	// FirstCoV is that of the first reading, a ratio; Hottest the greatest of series.MaxMeanName.
 	FirstCoV float64 `json:"firstCoV" derived:"yes"`
 	Hottest  float64 `json:"hottest" derived:"yes"`
+	// Notes report series in the files that were left out or may not be pods.
+	Notes []string `json:"notes,omitempty" derived:"yes"`
 }
 
 // A Replica is one process of istiod, from one reading to another, both included.
@@ -78,6 +80,7 @@ func (Gauges) Predict(in scenario.Input) (judge.Prediction, error) {
 	} else {
 		out.Notes = append(out.Notes, notAsked("guard "+controlplane.HottestGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.Hottest)))
 	}
+	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
 }
 

@@ -25,12 +25,16 @@ type Found struct {
 	Route string `json:"route,omitempty"`
 	// Unseen are resources that were not recorded, with the reason.
 	Unseen map[string]string `json:"unseen,omitempty"`
+	// NoPods is why the recording has no pods of the Rollout, or "" if it has them.
+	NoPods string `json:"noPods,omitempty"`
 	// Losses are pods that were lost for a while, of which the controller takes no notice.
 	Losses []string `json:"losses,omitempty"`
 	// Hasty: a move came before the controller had sized ReplicaSets for the one before.
 	Hasty bool `json:"hasty,omitempty"`
 	// Cut is why the story ends before the recording did.
 	Cut string `json:"cut,omitempty"`
+	// Truncated is set if the recording ends at an arbitrary write, possibly within a reconcile.
+	Truncated bool `json:"truncated,omitempty"`
 }
 
 // versions are those that matter and were there, the oldest first.
@@ -88,6 +92,10 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 		claims, defs := plan.Short()
 		out.Claims, out.Definitions = append(out.Claims, claims...), append(out.Definitions, defs...)
 	}
+	if n := len(p.Script); p.Found.Truncated && n > 0 && p.Script[n-1].Until != nil {
+		// The writes that the model expects next may be missing only because the file ends.
+		not.leave(&out, "a file ends while the controller is still working", func(judge.Claim) bool { return true })
+	}
 	blind := p.Found.unseen(out.Definitions)
 	for _, reason := range slices.Sorted(maps.Keys(blind)) {
 		unseen := blind[reason]
@@ -100,6 +108,10 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 			}
 			return unseen[g.Series]
 		})
+	}
+	if p.Found.NoPods != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool { return g.ID == moves.Nobody }) {
+		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
+			"The status lags behind deleted pods, so the guard can miss a short time without any pod", moves.Nobody, p.Found.NoPods))
 	}
 	out.Chart.Marks = nil // are of the log
 	if p.Found.Cut != "" {
@@ -148,7 +160,7 @@ func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 			add("the controller's metrics were not recorded", d.Name)
 		case d.Object != nil && f.Unseen[d.Object.Resource] != "":
 			add(f.Unseen[d.Object.Resource], d.Name)
-		case d.Sum != nil && f.Unseen[d.Sum.Resource] != "":
+		case d.Sum != nil && d.Sum.Unseen == nil && f.Unseen[d.Sum.Resource] != "":
 			add(f.Unseen[d.Sum.Resource], d.Name)
 		case d.Derive != nil:
 			for reason, names := range out {

@@ -83,9 +83,6 @@ func (r *Reader) Mine(o recording.Object) bool {
 		return o.Namespace == r.Namespace && o.Name == r.Name
 	case o.Resource == moves.ReplicaSets || o.Resource == analysisRuns:
 		return o.Namespace == r.Namespace && owner(o.Body, "Rollout") == r.Name
-	case o.Resource == "pods":
-		set := r.now.sets[owner(o.Body, "ReplicaSet")]
-		return o.Namespace == r.Namespace && set != nil
 	}
 	return o.Namespace == r.Namespace && (o.Resource == workloads || slices.Contains(routing, o.Resource))
 }

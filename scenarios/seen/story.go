@@ -35,6 +35,8 @@ type Story struct {
 
 	// late are gaps where states came in another order than they were stored.
 	late []recording.Gap
+	// podOwners are the ReplicaSets whose pods are kept in the recording.
+	podOwners []string
 }
 
 // Story tells what was done until a time, on a version of the controller. Base is the wall

@@ -50,7 +50,7 @@ type received struct {
 func Read(tape Tape, base time.Time, namespace, name, version string) (*Story, error) {
 	var all []received
 	end, err := tape.each(func(f *recording.Fact) error {
-		if f.Object != nil && f.Object.Resource != "pods" {
+		if f.Object != nil {
 			all = append(all, received{f.At(), *f.Object})
 		}
 		return nil
@@ -60,14 +60,16 @@ func Read(tape Tape, base time.Time, namespace, name, version string) (*Story, e
 	}
 	slices.SortStableFunc(all, func(a, b received) int { return cmp.Compare(a.RV, b.RV) })
 	r := NewReader(namespace, name)
-	for _, o := range all {
+	others := slices.DeleteFunc(slices.Clone(all), func(o received) bool { return o.Resource == moves.Pods })
+	for _, o := range others {
 		if err := r.See(o.at, o.Object); err != nil {
 			return nil, err
 		}
 	}
 	s, err := r.Story(version, base, end)
 	if err == nil {
-		s.place(all)
+		s.place(others)
+		s.podOwners, s.Params.Found.NoPods = findPodOwners(r, all, s.Acts[0].RV)
 	}
 	return s, err
 }
@@ -124,10 +126,12 @@ func (s *Story) Write(tape Tape, namespace, name string, w *recording.Writer) er
 			return false, nil
 		case f.Object == nil:
 			return true, nil
+		case f.Object.Resource == moves.Pods:
+			return f.Object.Namespace == namespace && slices.Contains(s.podOwners, owner(f.Object.Body, "ReplicaSet")), nil
 		case !mine.Mine(*f.Object) || f.Object.Resource == workloads && f.Object.Name != workload:
 			return false, nil
 		}
-		return true, mine.now.put(*f.Object)
+		return true, nil
 	})
 }
 
