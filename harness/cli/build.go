@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -117,9 +119,13 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	if err != nil {
 		return usage(err)
 	}
+	build, portable := b.Build, f.export != "" || f.image != ""
+	if portable {
+		build = b.BuildPortable
+	}
 	var built []toolchain.Artifact
 	for _, req := range requests {
-		artifact, err := b.Build(ctx, req)
+		artifact, err := build(ctx, req)
 		if err != nil {
 			return buildError(ctx, err)
 		}
@@ -127,6 +133,10 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 			continue
 		}
 		built = append(built, artifact)
+		if portable && artifact.NeedsIPv6() {
+			complaint(a.Err, fmt.Sprintf("warning: %s %s was downloaded, so it only runs where the address ::1 exists; "+
+				"with Go and the source module it is compiled and runs anywhere", artifact.Component, artifact.Version))
+		}
 		for _, img := range artifact.Images {
 			fmt.Fprintf(a.Out, "%s %s  %s  %s@%s\n", artifact.Component, artifact.Version, img.Path, img.Ref, img.Digest)
 		}
@@ -204,7 +214,10 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 		return buildError(ctx, fmt.Errorf("%s: %w", file, err))
 	}
 	for _, c := range got {
-		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, c.Origin.Kind)
+		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Visible(c.Origin.Kind))
+		if here := runtime.GOOS + "/" + runtime.GOARCH; c.Platform != here {
+			complaint(a.Err, fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
+		}
 	}
 	return nil
 }

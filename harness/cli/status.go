@@ -117,6 +117,9 @@ func (s *status) Update(e toolchain.Event) {
 	case e.Phase == toolchain.PhaseTrusted:
 		s.print("build %s: trusted at first use: %s", name, e.Item)
 		return
+	case e.Phase == toolchain.PhaseRetry:
+		s.print("build %s: %s", name, e.Item)
+		return
 	case e.Phase == toolchain.PhasePassed:
 		s.print("build %s: %s; trying the next source", name, e.Item)
 		return

@@ -11,9 +11,6 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-
-	"golang.org/x/mod/module"
-	"golang.org/x/mod/sumdb/dirhash"
 )
 
 // copyAssets copies the component's assets from root to <out>/assets, under
@@ -77,9 +74,13 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 	if q := s.component.Release.Query; q != "" {
 		query = s.fill(q, "")
 	}
-	root, sum, err := s.moduleByGo(ctx, query, work)
+	archive, sum, err := s.moduleByGo(ctx, query, work)
 	if errors.Is(err, ErrNoGo) {
-		root, sum, err = s.moduleByProxy(ctx, f, query, work)
+		archive, sum, err = s.moduleByProxy(ctx, f, query, work)
+	}
+	root := filepath.Join(work, "assets")
+	if err == nil {
+		err = unzipAssets(archive, s.component, root)
 	}
 	if err != nil {
 		return "", fmt.Errorf("the manifests of %s %s: %w", s.component.Name, s.version, err)
@@ -87,56 +88,24 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 	return sum, copyAssets(s.component, root, dir)
 }
 
-// moduleByGo lets the go command fetch and check the module, with all that the user
-// has set for it.
-func (s *releaseSource) moduleByGo(ctx context.Context, query, work string) (root, sum string, err error) {
+// moduleByGo lets the go command download and verify the module with the user's settings. It
+// returns the archive's path and checksum.
+func (s *releaseSource) moduleByGo(ctx context.Context, query, work string) (archive, sum string, err error) {
 	if err := s.begin(ctx); err != nil {
 		return "", "", err
 	}
-	m, err := s.fetch(ctx, work, s.component.Module+"@"+query)
-	if err == nil && m.Error != "" {
+	// An empty module hides any go.mod above the cache, which might require a newer Go.
+	dir := filepath.Join(work, "download")
+	if err := (pin{mod: []byte("module reckon.build/download\n")}).write(dir); err != nil {
+		return "", "", err
+	}
+	m, err := s.fetch(ctx, dir, s.component.Module+"@"+query)
+	// Go reports an error for a module that requires a newer Go, but only after it has downloaded
+	// and verified the archive. Nothing is compiled here, so that is enough.
+	if err == nil && m.Error != "" && (m.Zip == "" || classify(m.Error) != ErrGoTooOld) {
 		err = errors.New(oneLine(m.Error))
 	}
-	return m.Dir, m.Sum, err
-}
-
-// moduleByProxy fetches the module's archive itself, for machines without Go.
-func (s *releaseSource) moduleByProxy(ctx context.Context, f *fetcher, query, work string) (root, sum string, err error) {
-	proxy, _, _ := strings.Cut(lookup(s.shop.env, "GOPROXY"), ",")
-	if !strings.Contains(proxy, "://") {
-		return "", "", fmt.Errorf("%w, nor a module proxy in GOPROXY that has them", ErrNoGo)
-	}
-	proxy = strings.TrimSuffix(proxy, "/")
-	escaped, err := module.EscapePath(s.component.Module)
-	if err != nil {
-		return "", "", err
-	}
-	archive := filepath.Join(work, "module.zip")
-	_, err = f.file(ctx, proxy+"/"+escaped+"/@v/"+query+".zip", "", archive, func(archive string) (err error) {
-		sum, err = s.moduleSum(archive, query)
-		return err
-	})
-	if err != nil {
-		return "", "", err
-	}
-	root = filepath.Join(work, "module")
-	return root, sum, unzipAssets(archive, s.component, root)
-}
-
-// moduleSum is the checksum of a module's archive: of the default version, that of its pin.
-func (s *releaseSource) moduleSum(archive, query string) (string, error) {
-	sum, err := dirhash.HashZip(archive, dirhash.Hash1)
-	if err != nil || s.component.Pin == "" || query != s.component.Default {
-		return sum, err
-	}
-	p, err := committedPin(s.component.Pin)
-	if err != nil {
-		return "", err
-	}
-	if want := p.moduleSum(s.component.Module, query); sum != want {
-		return "", fmt.Errorf("%w: it is %s, expected %s", ErrChecksum, sum, want)
-	}
-	return sum, nil
+	return m.Zip, m.Sum, err
 }
 
 // unzipAssets writes the files of a module's archive that the component's patterns
@@ -150,7 +119,7 @@ func unzipAssets(archive string, c Component, root string) error {
 	for _, entry := range z.File {
 		_, name, _ := strings.Cut(entry.Name, "@") // module@version/path
 		_, name, _ = strings.Cut(name, "/")
-		if !c.isAsset(name) || !filepath.IsLocal(name) {
+		if !c.isAsset(name) || entry.FileInfo().IsDir() || !filepath.IsLocal(name) {
 			continue
 		}
 		if err := unzip(entry, filepath.Join(root, filepath.FromSlash(name))); err != nil {

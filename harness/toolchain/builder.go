@@ -38,6 +38,10 @@ type Builder struct {
 	// Patience is how long a host may say nothing before the next source is tried.
 	// Default: 20 s.
 	Patience time.Duration
+	// Backoff is the wait before the first retry of a failed download. Default: 1 s.
+	Backoff time.Duration
+
+	hasIPv6Loopback func() bool // replaces the probe in tests
 }
 
 // DefaultCache is the cache that a Builder uses if it is not told another.
@@ -92,6 +96,7 @@ type order struct {
 	component Component
 	offers    []offer // at least one
 	meter     *meter
+	skipped   []string // why sources that the user allows are not among the offers
 }
 
 func (s *workshop) order(req Request) (order, error) {
@@ -105,13 +110,17 @@ func (s *workshop) order(req Request) (order, error) {
 	if req.Unedited {
 		c.Edits = nil
 	}
+	var skipped []string
+	if req.Dir == "" && c.releaseNeedsIPv6() && c.Release.serves(req.Version) && s.allows(FromRelease) && !s.hasIPv6Loopback() {
+		req.ipv4Only, skipped = true, []string{FromRelease + ": " + noIPv6Loopback}
+	}
 	m := newMeter(s.builder.Progress, c.Name, req.Version)
 	sources, err := s.sources(c, req, m)
 	if err != nil {
 		return order{}, err
 	}
 	offers, err := s.offers(c, sources)
-	return order{c, offers, m}, err
+	return order{c, offers, m, skipped}, err
 }
 
 // offer is what one source would make.
@@ -240,7 +249,7 @@ func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 		m.phase(PhaseReady)
 		return got, nil
 	}
-	var refused []string
+	refused := o.skipped
 	for i, o := range offers {
 		got, err := s.make(ctx, c, o)
 		if err == nil {
@@ -254,7 +263,7 @@ func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 			return Artifact{}, after(refused, err)
 		}
 		refused = append(refused, o.made.Origin.Kind+": "+oneLine(err.Error()))
-		m.say(PhasePassed, refused[i])
+		m.say(PhasePassed, refused[len(refused)-1])
 	}
 	panic("a component without a source") // sources gives at least one
 }

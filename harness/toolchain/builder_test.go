@@ -258,9 +258,9 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 		says    []string
 	}{
 		{name: "version not served", req: Request{Version: "v9.9.9"}, kind: ErrVersionUnavailable,
-			says: []string{"widget v9.9.9", "to be had: v1.0.0 v1.2.0 v1.3.0"}},
+			says: []string{"widget v9.9.9", "available: v1.0.0 v1.2.0 v1.3.0"}},
 		{name: "go line too new", req: Request{Version: "v1.1.0"}, kind: ErrGoTooOld,
-			says: []string{"wants go 1.999", "here is go1.", "to be had: v1.0.0 v1.2.0 v1.3.0"}},
+			says: []string{"needs Go 1.999 or newer", "but go1.", "GOTOOLCHAIN=auto", "available: v1.0.0 v1.2.0 v1.3.0"}},
 		{name: "v forgotten", req: Request{Version: "1.0.0"}, kind: ErrVersionUnavailable, says: []string{"did you mean v1.0.0?"}},
 		{name: "not a version", req: Request{Version: "latest"}, kind: ErrVersionUnavailable, says: []string{"want a full version"}},
 		{name: "path as version", req: Request{Version: "v1.0.0/../.."}, kind: ErrVersionUnavailable},

@@ -86,8 +86,8 @@ func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
 	}
 	defer l.Release()
 	var out []Artifact
-	err = s.cache.inTemp("import", "bundle", func(dir, _ string) error {
-		if err := unpackBundle(r, dir); err != nil {
+	err = s.cache.inTemp("import", "bundle", func(dir, work string) error {
+		if err := unpackBundle(ctx, r, dir, work); err != nil {
 			return err
 		}
 		out, err = s.adopt(ctx, dir)
@@ -96,34 +96,24 @@ func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
 	return out, err
 }
 
-// unpackBundle writes a bundle's files below dir.
-func unpackBundle(r io.Reader, dir string) error {
-	z, err := zstd.NewReader(r)
+// unpackBundle writes a bundle's files below dir, after checking all of them against their
+// manifests. A manifest comes after its files, so this takes two passes. r may be a pipe, so the
+// first pass keeps a copy in work.
+func unpackBundle(ctx context.Context, r io.Reader, dir, work string) error {
+	packed, err := os.Create(filepath.Join(work, "bundle"))
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBundle, err)
+		return err
 	}
-	defer z.Close()
-	for t := tar.NewReader(z); ; {
-		h, err := t.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrBundle, err)
-		}
-		if h.Typeflag == tar.TypeDir { // of one that was packed again
-			continue
-		}
-		name := filepath.FromSlash(h.Name)
-		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(name) || len(strings.Split(h.Name, "/")) < 4 || !strings.HasPrefix(h.Name, "bin/") {
-			return fmt.Errorf("%w: it holds %q", ErrBundle, h.Name)
-		}
-		if err := writeFile(t, filepath.Join(dir, name), fs.FileMode(h.Mode).Perm()); errors.Is(err, io.ErrUnexpectedEOF) {
-			return fmt.Errorf("%w: it is cut", ErrBundle)
-		} else if err != nil {
-			return err
-		}
+	defer packed.Close()
+	if err := checkBundle(ctx, io.TeeReader(io.LimitReader(r, maxBundleSize), packed)); err != nil {
+		return err
 	}
+	if _, err := packed.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	return walkBundle(ctx, packed, func(entry, name string, h *tar.Header, content io.Reader) error {
+		return writeFile(content, filepath.Join(dir, entry, name), fs.FileMode(h.Mode)&0o755|0o600)
+	})
 }
 
 // adopt checks all entries below dir, then moves them into the cache.
@@ -132,16 +122,10 @@ func (s *workshop) adopt(ctx context.Context, dir string) ([]Artifact, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(dirs) == 0 {
-		return nil, fmt.Errorf("%w: it holds no component", ErrBundle)
-	}
 	for _, d := range dirs {
 		a, err := load(d)
 		if err == nil {
 			err = a.Verify(ctx)
-		}
-		if err == nil && s.cache.entryDir(a.Component, a.Version, a.Key) != filepath.Join(s.cache.dir, strings.TrimPrefix(d, dir)) {
-			err = fmt.Errorf("it is not %s %s", a.Component, a.Version)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrBundle, filepath.Base(d), err)

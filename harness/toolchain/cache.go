@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -155,6 +157,38 @@ func replaceDir(from, to string) error {
 	return os.Rename(from, to)
 }
 
+// pathElement matches the component names and versions that are safe as part of a file name.
+var pathElement = regexp.MustCompile(`^\w[\w.+:-]*$`)
+
+// parseManifest decodes a manifest and validates the fields that become paths.
+func parseManifest(raw []byte) (Artifact, error) {
+	var a Artifact
+	if err := json.Unmarshal(raw, &a); err != nil {
+		return Artifact{}, err
+	}
+	switch {
+	case !pathElement.MatchString(a.Component):
+		return Artifact{}, fmt.Errorf("invalid component %.80q", a.Component)
+	case !pathElement.MatchString(a.Version):
+		return Artifact{}, fmt.Errorf("invalid version %.80q", a.Version)
+	case !sha256sum.MatchString(a.Key):
+		return Artifact{}, fmt.Errorf("invalid key %.80q, expected 64 hexadecimal digits", a.Key)
+	}
+	paths := []string{cmp.Or(a.Assets, "assets")}
+	for _, b := range a.Binaries {
+		paths = append(paths, b.Path)
+	}
+	for _, img := range a.Images {
+		paths = append(paths, img.Path)
+	}
+	for _, path := range paths {
+		if !filepath.IsLocal(path) {
+			return Artifact{}, fmt.Errorf("the path %.80q is not inside the component's directory", path)
+		}
+	}
+	return a, nil
+}
+
 // load reads an entry. It checks that all binaries are there with their sizes,
 // not their digests: that would cost as much as starting them. An entry that
 // fails is an error; one that is not there is fs.ErrNotExist.
@@ -163,8 +197,8 @@ func load(dir string) (Artifact, error) {
 	if err != nil {
 		return Artifact{}, err
 	}
-	var a Artifact
-	if err := json.Unmarshal(raw, &a); err != nil {
+	a, err := parseManifest(raw)
+	if err != nil {
 		return Artifact{}, fmt.Errorf("%w: %s: %w", ErrDamaged, filepath.Join(dir, manifest), err)
 	}
 	a.Dir = dir

@@ -82,16 +82,33 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 }
 
 // download is what the go command says of a module that it fetched.
-type download struct{ Dir, GoMod, Sum, Error string }
+type download struct{ Dir, GoMod, Zip, Sum, Error string }
 
 // fetch lets the go command fetch a module and check it. With -json a refusal by the
 // registry is part of the output: it is Error, and no error.
 func (c *compilation) fetch(ctx context.Context, dir, module string) (m download, err error) {
-	out, err := c.gocmd.run(ctx, goRun{dir: dir, args: []string{"mod", "download", "-json", module}, line: c.meter.download})
-	if jsonErr := json.Unmarshal(out, &m); jsonErr != nil || m.Error == "" {
-		return m, c.explain(cmp.Or(err, jsonErr))
+	err = c.shop.retry(ctx, c.meter, func() error {
+		m = download{}
+		out, err := c.gocmd.run(ctx, goRun{dir: dir, args: []string{"mod", "download", "-json", module}, line: c.meter.download})
+		if jsonErr := json.Unmarshal(out, &m); jsonErr != nil || m.Error == "" {
+			return cmp.Or(err, jsonErr)
+		}
+		return &goError{verb: "mod download", tail: m.Error, err: err}
+	})
+	if m.Error != "" && ctx.Err() == nil {
+		return m, nil
 	}
-	return m, nil
+	return m, c.explain(err)
+}
+
+// runOnline runs a go command that downloads modules, and retries it after transient failures.
+func (c *compilation) runOnline(ctx context.Context, r goRun) (out []byte, err error) {
+	r.line = c.meter.download
+	err = c.shop.retry(ctx, c.meter, func() (err error) {
+		out, err = c.gocmd.run(ctx, r)
+		return err
+	})
+	return out, err
 }
 
 // list finds the packages that are to be compiled. The go command's Stale
@@ -100,7 +117,7 @@ func (c *compilation) fetch(ctx context.Context, dir, module string) (m download
 // compiled.
 func (c *compilation) list(ctx context.Context, dir string, packages, flags, env []string) error {
 	args := append([]string{"list", "-deps", "-f", "{{.ImportPath}}\t{{.Stale}}\t{{.StaleReason}}"}, flags...)
-	out, err := c.gocmd.run(ctx, goRun{dir: dir, env: env, args: append(args, packages...), line: c.meter.download})
+	out, err := c.runOnline(ctx, goRun{dir: dir, env: env, args: append(args, packages...)})
 	if err != nil {
 		return err
 	}

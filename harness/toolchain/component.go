@@ -27,6 +27,9 @@ type Request struct {
 	// Unedited leaves out our edits: what runs in a pod listens on all of the
 	// pod's addresses, as its upstream wants.
 	Unedited bool
+
+	// ipv4Only excludes programs that listen on the IPv6 loopback address.
+	ipv4Only bool
 }
 
 // ParseRequest reads NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY. What

@@ -63,7 +63,7 @@ type Component struct {
 	CGO bool `json:",omitempty"`
 
 	Oldest  string            // older releases do not build with today's Go
-	Known   []string          // releases that were built and run
+	Known   []string          // releases that are known to be available
 	NeedsGo map[string]string // releases that want a newer Go than most have
 }
 
@@ -186,7 +186,7 @@ func argoRollouts() Component {
 		},
 		Takes:   10 * time.Minute,
 		Oldest:  "v1.7.1",
-		Known:   []string{"v1.7.1", "v1.7.2", "v1.8.2", "v1.8.3", "v1.8.5", "v1.9.0", "v1.9.2", "v1.10.0", "v1.10.1"},
+		Known:   []string{"v1.7.1", "v1.7.2", "v1.8.2", "v1.8.3", "v1.8.5", "v1.9.0", "v1.9.2", "v1.9.3", "v1.10.0", "v1.10.1", "v1.10.2"},
 		NeedsGo: map[string]string{"v1.9.3": "1.26.10", "v1.10.0": "1.26.1", "v1.10.1": "1.26.1", "v1.10.2": "1.26.10"},
 	}
 }
@@ -199,8 +199,11 @@ func istiod() Component {
 		Name: "istiod", Module: "istio.io/istio", Default: "v0.0.0-20260827124520-eed52ebb66ad", Pin: "istiod",
 		Programs: []Program{{Name: "pilot-discovery", Package: "pilot/cmd/pilot-discovery"}},
 		// What upstream builds with: STANDARD_TAGS, Makefile.core.mk:237.
-		Tags:    []string{"vtprotobuf", "disable_pgv"},
-		Release: &Release{Image: "registry.istio.io/release/pilot:{number}", In: "usr/local/bin/{program}", Query: "{number}"},
+		Tags: []string{"vtprotobuf", "disable_pgv"},
+		Release: &Release{
+			Image: "istio/pilot:{number}", In: "usr/local/bin/{program}", Query: "{number}",
+			FormerImage: "registry.istio.io/release/pilot:{number}",
+		},
 		LDFlags: []string{v + "buildVersion={version}", v + "buildTag={version}"},
 		Assets: []string{
 			charts + "/base/*.yaml", charts + "/base/files/*", charts + "/base/templates/*",

@@ -144,7 +144,7 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	cmd.Stdout, cmd.Stderr = lines, lines
 	// In a mount namespace of its own, so that what it mounts below root goes with
 	// it, however it ends: removing the directory would reach through a mount.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = childAttributes(true)
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
 	err = cmd.Run()

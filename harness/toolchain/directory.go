@@ -74,6 +74,13 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 	if err := s.begin(ctx); err != nil {
 		return Origin{}, err
 	}
+	gomod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))
+	if err != nil {
+		return Origin{}, fmt.Errorf("%w: %w", ErrDirectory, err)
+	}
+	if err := s.requireGo(ctx, gomod); err != nil {
+		return Origin{}, err
+	}
 	s.meter.phase(PhaseResolve)
 	flags := []string{"-ldflags=" + s.ldflags()}
 	overlay, err := s.overlay(s.dir, work)

@@ -35,7 +35,7 @@ type VersionError struct {
 func (e *VersionError) Error() string {
 	msg := fmt.Sprintf("%s %s: %v: %s", e.Component, e.Version, e.Kind, e.Reason)
 	if len(e.Available) > 0 {
-		msg += "; to be had: " + strings.Join(e.Available, " ")
+		msg += "; available: " + strings.Join(e.Available, " ")
 	}
 	return msg
 }

@@ -15,8 +15,11 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"time"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
 // fetcher gets files and images of releases. What it gets is held against the
@@ -27,11 +30,19 @@ type fetcher struct {
 	mirrors []Mirror
 	client  *http.Client
 	meter   *meter
+	// platform selects the image from a multi-platform index.
+	platform v1.Platform
+	// retry repeats a download after transient failures.
+	retry func(ctx context.Context, download func() error) error
 }
 
 func (s *workshop) fetcher(m *meter) *fetcher {
 	client := &http.Client{Transport: wary{cmp.Or(s.builder.Patience, 20*time.Second)}}
-	return &fetcher{cache: s.cache, mirrors: s.mirrors, client: client, meter: m}
+	return &fetcher{
+		cache: s.cache, mirrors: s.mirrors, client: client, meter: m,
+		platform: v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH},
+		retry:    func(ctx context.Context, download func() error) error { return s.retry(ctx, m, download) },
+	}
 }
 
 // file downloads url to an executable file, hands that to use, and returns its SHA-256. Sums is
@@ -48,16 +59,13 @@ func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file 
 			return "", err
 		}
 	}
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o755)
+	err = f.retry(ctx, func() (err error) {
+		digest, err = f.save(ctx, url, to)
+		return err
+	})
 	if err != nil {
 		return "", err
 	}
-	h := sha256.New()
-	err = f.get(ctx, url, io.MultiWriter(out, h))
-	if err = errors.Join(err, out.Close()); err != nil {
-		return "", err
-	}
-	digest = hex.EncodeToString(h.Sum(nil))
 	at := public(f.mirrored(url))
 	if err := want.check(at, digest); err != nil {
 		return "", err
@@ -68,8 +76,36 @@ func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file 
 	if known.digest != "" {
 		return digest, nil
 	}
+	f.announce(url, digest)
 	return digest, f.remember(url, digest)
 }
+
+// save downloads url to an executable file, replacing its content, and returns its SHA-256.
+func (f *fetcher) save(ctx context.Context, url, to string) (digest string, err error) {
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o755)
+	if err != nil {
+		return "", err
+	}
+	h := sha256.New()
+	err = f.get(ctx, url, maxDownloadSize, io.MultiWriter(out, h))
+	return hex.EncodeToString(h.Sum(nil)), errors.Join(err, out.Close())
+}
+
+// read downloads a small text file.
+func (f *fetcher) read(ctx context.Context, url string) ([]byte, error) {
+	var text bytes.Buffer
+	err := f.retry(ctx, func() error {
+		text.Reset()
+		return f.get(ctx, url, maxTextSize, &text)
+	})
+	return text.Bytes(), err
+}
+
+// Limits of downloads, in bytes.
+const (
+	maxDownloadSize = 2 << 30 // a program or an archive; the largest has about 150 MB
+	maxTextSize     = 1 << 20 // a list of checksums, or a module's version info
+)
 
 // expectation is a SHA-256, and who says so. The zero value expects nothing.
 type expectation struct{ digest, by string }
@@ -82,7 +118,7 @@ func (e expectation) check(at, digest string) error {
 }
 
 // get writes what an address serves.
-func (f *fetcher) get(ctx context.Context, url string, to io.Writer) error {
+func (f *fetcher) get(ctx context.Context, url string, limit int64, to io.Writer) error {
 	url = f.mirrored(url)
 	at := public(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
@@ -99,10 +135,14 @@ func (f *fetcher) get(ctx context.Context, url string, to io.Writer) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", at, resp.Status)
+		return newStatusError(at, resp)
 	}
-	if _, err := io.Copy(to, resp.Body); err != nil {
+	n, err := io.Copy(to, io.LimitReader(resp.Body, limit+1))
+	if err != nil {
 		return fmt.Errorf("%s: %w", at, err)
+	}
+	if n > limit {
+		return fmt.Errorf("%s is larger than the limit of %d MiB", at, limit>>20)
 	}
 	return nil
 }
@@ -112,12 +152,12 @@ var sha256sum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 // published reads the digest of a file from an address: the digest alone, or the
 // line of the file's name.
 func (f *fetcher) published(ctx context.Context, url, name string) (expectation, error) {
-	var text bytes.Buffer
-	if err := f.get(ctx, url, &text); err != nil {
+	text, err := f.read(ctx, url)
+	if err != nil {
 		return expectation{}, err
 	}
 	at := public(f.mirrored(url))
-	for line := range strings.Lines(text.String()) {
+	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
 		if len(fields) == 0 || !sha256sum.MatchString(fields[0]) {
 			continue
@@ -154,15 +194,18 @@ func (f *fetcher) known(url string) (expectation, error) {
 	return expectation{}, nil
 }
 
+// announce reports a digest that is trusted on first use.
+func (f *fetcher) announce(url, digest string) {
+	f.meter.say(PhaseTrusted, public(url)+"@sha256:"+digest)
+}
+
 // remember keeps the digest of the first time, which later ones must have. A line is
 // one write, so builders side by side do not mix theirs; the first of an address counts.
 func (f *fetcher) remember(url, digest string) error {
-	url = public(url)
-	f.meter.say(PhaseTrusted, url+"@sha256:"+digest)
 	kept, err := os.OpenFile(f.cache.digests(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
-	_, err = kept.WriteString(digest + "  " + url + "\n")
+	_, err = kept.WriteString(digest + "  " + public(url) + "\n")
 	return errors.Join(err, kept.Close())
 }

@@ -23,6 +23,8 @@ type goCommand struct {
 	path    string
 	env     []string
 	release string // e.g. go1.26.8
+	// toolchain is the user's GOTOOLCHAIN variable, which env overrides.
+	toolchain string
 }
 
 // lazyCollector saves the compiler a tenth of its time, unless the user says otherwise.
@@ -36,11 +38,11 @@ func newGoCommand(path string, env []string) (*goCommand, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoGo, err)
 	}
-	return &goCommand{path: found, env: append(append([]string{lazyCollector}, env...),
+	return &goCommand{path: found, toolchain: lookup(env, "GOTOOLCHAIN"), env: append(append([]string{lazyCollector}, env...),
 		"CGO_ENABLED=0",
 		"GOOS="+runtime.GOOS,
 		"GOARCH="+runtime.GOARCH,
-		"GOTOOLCHAIN=local", // a download of another Go would change the key's meaning
+		"GOTOOLCHAIN=local", // only requireGo switches toolchains
 		"GOWORK=off",        // a workspace around a directory is not part of its key
 		"GOFLAGS="+keptFlags(lookup(env, "GOFLAGS")),
 	)}, nil

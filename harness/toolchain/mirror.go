@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/google/go-containerregistry/pkg/name"
 )
 
 // Mirror is a place that serves what another host has, in the same layout.
@@ -35,7 +37,11 @@ func (f *fetcher) mirrored(url string) string {
 		scheme, rest = "", url
 	}
 	host, rest, _ := strings.Cut(rest, "/")
+	onDockerHub := scheme == "" && !strings.ContainsAny(host, ".:") && host != "localhost"
 	for _, m := range f.mirrors {
+		if onDockerHub && isDockerHub(m.Host) {
+			return m.At + "/" + url
+		}
 		if m.Host != host {
 			continue
 		}
@@ -45,6 +51,21 @@ func (f *fetcher) mirrored(url string) string {
 		return scheme + "://" + m.At + "/" + rest
 	}
 	return url
+}
+
+// isDockerHub reports whether host is one of the names of the default registry.
+func isDockerHub(host string) bool {
+	registry, err := name.NewRegistry(host)
+	return err == nil && registry.RegistryStr() == name.DefaultRegistry
+}
+
+// imageOf returns the release's image. The former one is used if only that has a mirror, so that
+// existing mirror settings keep working.
+func (f *fetcher) imageOf(r *Release) string {
+	if r.FormerImage != "" && f.mirrored(r.Image) == r.Image && f.mirrored(r.FormerImage) != r.FormerImage {
+		return r.FormerImage
+	}
+	return r.Image
 }
 
 // login finds USER:PASSWORD@ before a host, also where that follows HOST=.

@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"go/version"
-
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
 )
@@ -44,6 +42,9 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 		return Origin{}, err
 	}
 	p, err := s.findPin(ctx, filepath.Join(work, "pin"))
+	if err == nil {
+		err = s.requireGo(ctx, p.mod)
+	}
 	if err != nil {
 		return Origin{}, s.withVersions(ctx, err)
 	}
@@ -152,7 +153,7 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 		// dependencies in go.mod and go.sum, and nothing else.
 		args := []string{"get", "-tool", p + "@" + s.version}
 		env := []string{"GOFLAGS=" + strings.Replace(lookup(s.gocmd.env, "GOFLAGS"), "-mod=readonly", "-mod=mod", 1)}
-		if _, err := s.gocmd.run(ctx, goRun{dir: dir, env: env, args: args, line: s.meter.download}); err != nil {
+		if _, err := s.runOnline(ctx, goRun{dir: dir, env: env, args: args}); err != nil {
 			return s.explain(err)
 		}
 	}
@@ -170,11 +171,11 @@ func (s *moduleSource) fetchModFile(ctx context.Context, dir string) ([]byte, er
 	}
 	own, readErr := os.ReadFile(m.GoMod)
 	if readErr == nil {
-		if e := s.tooOld(own); e != nil {
-			return nil, e
+		if err := s.requireGo(ctx, own); err != nil {
+			return nil, err
 		}
 	}
-	if m.Error == "" {
+	if m.Error == "" || readErr == nil && classify(m.Error) == ErrGoTooOld { // requireGo has fixed that
 		return own, readErr
 	}
 	switch kind := classify(m.Error); kind {
@@ -185,15 +186,6 @@ func (s *moduleSource) fetchModFile(ctx context.Context, dir string) ([]byte, er
 	default:
 		return nil, fmt.Errorf("fetching %s %s: %w: %s", s.component.Name, s.version, kind, oneLine(m.Error))
 	}
-}
-
-// tooOld compares the go line of a go.mod with the installed Go.
-func (s *moduleSource) tooOld(mod []byte) error {
-	f, err := modfile.ParseLax("go.mod", mod, nil)
-	if err != nil || f.Go == nil || version.Compare("go"+f.Go.Version, s.gocmd.release) <= 0 {
-		return nil
-	}
-	return s.versionError(ErrGoTooOld, fmt.Sprintf("its go.mod wants go %s, here is %s", f.Go.Version, s.gocmd.release))
 }
 
 func (s *moduleSource) versionError(kind error, reason string) *VersionError {

@@ -129,7 +129,7 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	if err := writeImages(dir, map[string]v1.Image{"localhost/reckon/hello:v1": img}); err != nil {
 		t.Fatal(err)
 	}
-	if err := seal(dir, Artifact{Component: "hello"}, nil); err != nil {
+	if err := seal(dir, Artifact{Component: "hello", Version: "v1", Key: sha("hello")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	a, err := load(dir)

@@ -59,7 +59,7 @@ func (s *nodeSource) withContainerd(ctx context.Context, dir string, do func(con
 	cmd := exec.Command(program, "--config", "config.toml", "--log-level", "warn")
 	cmd.Dir = dir
 	cmd.Stdout, cmd.Stderr = lines, lines
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = childAttributes(false)
 	if err := cmd.Start(); err != nil {
 		return err
 	}

@@ -63,6 +63,9 @@ func (s *ownSource) Make(ctx context.Context, dir, work string) (Origin, error) 
 	if err != nil {
 		return Origin{}, err
 	}
+	if err := s.requireGo(ctx, p.mod); err != nil {
+		return Origin{}, err
+	}
 	src := filepath.Join(work, "source")
 	if err := p.write(src); err != nil {
 		return Origin{}, err

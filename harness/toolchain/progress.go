@@ -16,6 +16,7 @@ const (
 	PhaseUnpack   Phase = "unpacking"  // packages of a root file system
 	PhaseAssemble Phase = "assembling" // an image
 	PhaseTrusted  Phase = "trusted"    // a download whose digest was not known, Item has address and digest
+	PhaseRetry    Phase = "retrying"   // a download failed; Item has the error and the wait
 	PhasePassed   Phase = "passed"     // a source could not serve, Item says why; the next is tried
 	PhaseReady    Phase = "ready"      // Item says from where, unless it was cached
 )

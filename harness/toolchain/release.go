@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path"
 	"path/filepath"
@@ -30,21 +29,14 @@ type Release struct {
 	Sums  string // address of the file's SHA-256, alone or in a list of sha256sum; may hold {file}. Empty: none is published
 	Query string // what the module registry calls the version; empty: as everybody
 	Edits []Edit // what the component's edits are in the finished program; as long as what they replace
+
+	// FormerImage is where the image used to be published. It is only fetched from a mirror.
+	FormerImage string
 }
 
 // serves says whether a version is a release: what is named by a commit is not.
 func (r *Release) serves(version string) bool {
 	return r != nil && !module.IsPseudoVersion(version)
-}
-
-// loopback6 says whether this machine has the loopback address of IPv6. Of IPv4's no
-// spelling is as short as the address that edits of programs replace.
-func (s *workshop) loopback6() bool {
-	l, err := net.Listen("tcp", "[::1]:0")
-	if err != nil {
-		return false
-	}
-	return l.Close() == nil
 }
 
 // releaseSource takes programs as their makers built them. Manifests come from the
@@ -121,7 +113,7 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	r := s.component.Release
 	in := s.fill(r.In, name)
 	if r.Image != "" {
-		ref := s.fill(r.Image, name)
+		ref := s.fill(f.imageOf(r), name)
 		digest, err = f.fromImage(ctx, ref, in, to)
 		return ref, digest, err
 	}

@@ -8,7 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"runtime"
+	"os"
 	"slices"
 	"strings"
 
@@ -29,49 +29,98 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 	if err != nil {
 		return "", err
 	}
-	want, err := f.known(ref)
+	// Each platform has its own image, so the digest is stored under a name that includes it.
+	key := ref + "#" + f.platform.String()
+	want, err := f.known(key)
+	if err == nil && want.digest == "" {
+		want, err = f.known(ref) // caches of earlier versions have it without the platform
+	}
 	if err != nil {
 		return "", err
 	}
-	img, err := remote.Image(parsed, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
-		credentials(f.mirrored(ref)), remote.WithPlatform(v1.Platform{OS: runtime.GOOS, Architecture: runtime.GOARCH}))
+	pull := func(auth authn.Authenticator) error {
+		return f.retry(ctx, func() (err error) {
+			digest, err = f.pull(ctx, parsed, auth, want, program, to)
+			return refusedBy(at, err)
+		})
+	}
+	auth, loginErr := credentials(ctx, f.mirrored(ref), parsed)
+	err = pull(auth)
+	if isDenied(err) && auth != authn.Anonymous && pull(authn.Anonymous) == nil {
+		err = nil // the login has expired, but the image is public
+	}
+	if isDenied(err) && loginErr != nil {
+		err = fmt.Errorf("%w, and the stored login could not be read: %w", err, loginErr)
+	}
+	if err != nil || want.digest != "" {
+		return digest, err
+	}
+	f.announce(ref, digest)
+	return digest, f.remember(key, digest)
+}
+
+// pull makes one attempt to extract the program from the image, and returns the image's digest.
+func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectation, program, to string) (string, error) {
+	img, err := remote.Image(ref, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
+		remote.WithAuth(auth), remote.WithPlatform(f.platform),
+		// The caller retries. Unlike the library, it also covers a layer that is cut off.
+		remote.WithRetryStatusCodes(), remote.WithRetryPredicate(func(error) bool { return false }))
 	if err != nil {
-		return "", refusedBy(at, err)
+		return "", err
 	}
 	id, err := img.Digest()
 	if err != nil {
-		return "", refusedBy(at, err)
-	}
-	if err := want.check(at, id.Hex); err != nil {
 		return "", err
 	}
-	if err := fromLayers(img, program, to); err != nil {
-		return "", refusedBy(at, err)
+	if err := want.check("the image", id.Hex); err != nil {
+		return "", err
 	}
-	if want.digest != "" {
-		return id.Hex, nil
+	// A reference to a single image, as mirrors often have, resolves on every platform.
+	config, err := img.ConfigFile()
+	if err != nil {
+		return "", err
 	}
-	return id.Hex, f.remember(ref, id.Hex)
+	if arch := config.Architecture; arch != "" && arch != f.platform.Architecture {
+		return "", fmt.Errorf("the image is for %s, but this machine is %s", arch, f.platform.Architecture)
+	}
+	if err := os.RemoveAll(to); err != nil { // left by an earlier attempt
+		return "", err
+	}
+	return id.Hex, fromLayers(img, program, to)
 }
 
-// credentials are the login in a mirror's address, else what `docker login` has kept.
-func credentials(at string) remote.Option {
+// credentials returns the login in a mirror's address, else the one that `docker login` stored.
+// If that cannot be read, for example because a credential helper is missing, it returns anonymous
+// access together with the error.
+func credentials(ctx context.Context, at string, ref name.Reference) (authn.Authenticator, error) {
 	found := login.FindStringSubmatch(at)
 	if found == nil {
-		return remote.WithAuthFromKeychain(authn.DefaultKeychain)
+		auth, err := authn.Resolve(ctx, authn.DefaultKeychain, ref.Context())
+		if err != nil {
+			return authn.Anonymous, err
+		}
+		return auth, nil
 	}
 	u, err := url.Parse("//" + found[3] + "@host") // undoes %40, as for files
 	if err != nil {
-		return remote.WithAuth(authn.Anonymous)
+		return authn.Anonymous, nil
 	}
 	password, _ := u.User.Password()
-	return remote.WithAuth(&authn.Basic{Username: u.User.Username(), Password: password})
+	return &authn.Basic{Username: u.User.Username(), Password: password}, nil
+}
+
+func isDenied(err error) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && (status.code == http.StatusUnauthorized || status.code == http.StatusForbidden)
 }
 
 // refusedBy says what went wrong at a registry, without the page that came with a refusal.
 func refusedBy(at string, err error) error {
+	if err == nil {
+		return nil
+	}
 	if refusal, ok := errors.AsType[*transport.Error](err); ok {
-		return fmt.Errorf("%s answers %d %s", at, refusal.StatusCode, http.StatusText(refusal.StatusCode))
+		return &statusError{url: at, code: refusal.StatusCode}
 	}
 	return fmt.Errorf("%s: %w", at, err)
 }

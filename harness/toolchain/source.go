@@ -102,11 +102,14 @@ func (s *workshop) sources(c Component, req Request, m *meter) ([]Source, error)
 	if err := checkVersion(c, req.Version); err != nil {
 		return nil, err
 	}
-	return s.published(job), nil
+	return s.published(job, req.ipv4Only), nil
 }
 
+// allows reports whether the user permits a kind of source.
+func (s *workshop) allows(kind string) bool { return len(s.from) == 0 || slices.Contains(s.from, kind) }
+
 // published are the sources of a released version.
-func (s *workshop) published(job compilation) []Source {
+func (s *workshop) published(job compilation, ipv4Only bool) []Source {
 	order := s.from
 	if len(order) == 0 {
 		order = Choices()
@@ -114,7 +117,7 @@ func (s *workshop) published(job compilation) []Source {
 	var out []Source
 	for _, kind := range order {
 		switch c := job.component; {
-		case kind == FromRelease && c.Release.serves(job.version) && (len(c.Edits) == 0 || s.loopback6()):
+		case kind == FromRelease && c.Release.serves(job.version) && !(ipv4Only && c.releaseNeedsIPv6()):
 			out = append(out, &releaseSource{job})
 		case kind == FromConda && len(c.Conda) > 0:
 			out = append(out, &condaSource{job})

@@ -45,10 +45,11 @@ func newBench(t *testing.T) *bench {
 		Components: []Component{widget()},
 		Progress:   b.events,
 		From:       []string{FromModule},
+		Backoff:    time.Millisecond,
 		Now:        func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
 		Env: append(os.Environ(),
 			"GOPROXY=file://"+filepath.ToSlash(b.proxy), "GOSUMDB=off", "GONOSUMDB=*", "GONOPROXY=none", "GOPRIVATE=",
-			"GOMODCACHE="+filepath.Join(root, "mod"), "GOFLAGS=-modcacherw"),
+			"GOMODCACHE="+filepath.Join(root, "mod"), "GOFLAGS=-modcacherw", "GOTOOLCHAIN=local"),
 	}
 	return b
 }

@@ -19,11 +19,15 @@ type wary struct {
 	patience time.Duration
 }
 
-var errWebPage = errors.New("the answer is a web page, as of a proxy that wants a login")
+var (
+	errWebPage = errors.New("the answer is a web page, as of a proxy that wants a login")
+	errSilent  = errors.New("the host sent nothing")
+	errCut     = errors.New("cut")
+)
 
 func (w wary) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
-	quiet := time.AfterFunc(w.patience, func() { cancel(fmt.Errorf("the host sent nothing for %s", w.patience)) })
+	quiet := time.AfterFunc(w.patience, func() { cancel(fmt.Errorf("%w for %s", errSilent, w.patience)) })
 	resp, err := http.DefaultTransport.RoundTrip(req.WithContext(ctx))
 	quiet.Stop()
 	if err != nil {
@@ -58,7 +62,7 @@ func (b *waryBody) Read(p []byte) (int, error) {
 	if err == nil || err == io.EOF {
 		return n, err
 	}
-	return n, fmt.Errorf("cut after %d bytes: %w", b.got, cmp.Or(context.Cause(b.ctx), err))
+	return n, fmt.Errorf("%w after %d bytes: %w", errCut, b.got, cmp.Or(context.Cause(b.ctx), err))
 }
 
 func (b *waryBody) Close() error {

@@ -17,7 +17,7 @@ type Entry struct {
 	Default   string
 	Cached    []Artifact
 
-	// Available are the releases that can be built with the installed Go,
+	// Available are the releases that can be downloaded or compiled here,
 	// oldest first. If the registry could not be asked, Offline says why
 	// and these are the releases known to build.
 	Available []string
@@ -74,6 +74,9 @@ func (s *workshop) available(ctx context.Context, c Component) ([]string, error)
 		return c.Known, err
 	}
 	listed, err := listVersions(ctx, g, c.Module)
+	if c.Release != nil && s.allows(FromRelease) || len(c.NeedsGo) > 0 && g.canSwitch(ctx) {
+		c.NeedsGo = nil // the installed Go is no limit
+	}
 	return buildable(c, listed, g.release), err
 }
 

@@ -14,8 +14,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // epoch is the time of every file in every image.
@@ -116,7 +114,7 @@ func (t *Tree) rootEntry(file, name string, first map[uint64]string) error {
 	stat := info.Sys().(*syscall.Stat_t)
 	kept := tar.Header{Typeflag: h.Typeflag, Linkname: h.Linkname, Mode: h.Mode, Uid: int(stat.Uid), Gid: int(stat.Gid), Size: h.Size}
 	if h.Typeflag == tar.TypeChar || h.Typeflag == tar.TypeBlock {
-		kept.Devmajor, kept.Devminor = int64(unix.Major(stat.Rdev)), int64(unix.Minor(stat.Rdev))
+		kept.Devmajor, kept.Devminor = h.Devmajor, h.Devminor
 	}
 	if h.Typeflag == tar.TypeReg && stat.Nlink > 1 {
 		if other, ok := first[stat.Ino]; ok {
