@@ -81,6 +81,8 @@ type Pods struct {
 	Shards    int    `json:"shards"`
 	// MilliCPU is what a pod gets for each run at a time, in thousandths of a core.
 	MilliCPU int64 `json:"milliCPU"`
+	// Arch is the architecture of the nodes that can run the image. Empty means any.
+	Arch string `json:"arch,omitempty"`
 }
 
 // Dir is the campaign's directory.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ type podsFlags struct {
 }
 
 // ofPods are the flags that mean nothing without --on.
-var ofPods = []string{"namespace", "image", "shards", "cpu"}
+var ofPods = []string{"namespace", "image", "shards", "cpu", "arch"}
 
 func (f *podsFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Context, "on", "", "run the cells in the pods of one Job, on the cluster of this context")
@@ -32,6 +33,24 @@ func (f *podsFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: where nodes get the image that reckon build --image made")
 	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: how many pods")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: request and limit of a pod for each run at a time")
+	cmd.Flags().StringVar(&f.Arch, "arch", "", "with --on: the image's architecture, which selects the nodes; "+anyArch+" for a multi-platform image (default: this machine's)")
+}
+
+// anyArch is the value of --arch that selects nodes of every architecture.
+const anyArch = "any"
+
+// nodeArch returns the architecture of the nodes that --arch selects, or "" for all of them.
+func nodeArch(flag string) (string, error) {
+	known := []string{"amd64", "arm64", "ppc64le", "s390x", "riscv64"}
+	switch {
+	case flag == "":
+		return runtime.GOARCH, nil // what `reckon build --image` produces
+	case flag == anyArch:
+		return "", nil
+	case slices.Contains(known, flag):
+		return flag, nil
+	}
+	return "", fmt.Errorf("--arch: unknown architecture %q, expected %s or %s", flag, strings.Join(known, ", "), anyArch)
 }
 
 func (f *podsFlags) check(given func(flag string) bool) error {
@@ -56,7 +75,8 @@ func (f *podsFlags) check(given func(flag string) bool) error {
 	case err != nil || f.MilliCPU < 1:
 		return fmt.Errorf("--cpu: %q is no share of processors, expected one such as 1 or 500m", f.cpu)
 	}
-	return nil
+	f.Arch, err = nodeArch(f.Arch)
+	return err
 }
 
 // admit opens the way to a cluster that is trusted for Jobs, and settles the namespace.

@@ -89,6 +89,21 @@ func TestAnOrderHasEachRunOnce(t *testing.T) {
 	}
 }
 
+func TestPodsSelectNodesThatCanRunTheImage(t *testing.T) {
+	for arch, want := range map[string]map[string]string{
+		"arm64": {"kubernetes.io/os": "linux", "kubernetes.io/arch": "arm64"},
+		"":      {"kubernetes.io/os": "linux"},
+	} {
+		m, err := (&Job{Pods: campaign.Pods{Arch: arch}}).manifest(Order{Parallel: 1}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := m.Spec.Template.Spec.NodeSelector; !reflect.DeepEqual(got, want) {
+			t.Errorf("architecture %q: node selector %v, want %v", arch, got, want)
+		}
+	}
+}
+
 func TestWhatPodsDoNotHave(t *testing.T) {
 	for want, c := range map[string]plan.Cell{
 		"no container engine": {Provider: "kind"},

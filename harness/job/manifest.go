@@ -84,7 +84,12 @@ func (j *Job) pod(o Order) (corev1.PodSpec, error) {
 		corev1.ResourceCPU:    *resource.NewMilliQuantity(j.MilliCPU*int64(o.Parallel), resource.DecimalSI),
 		corev1.ResourceMemory: *resource.NewQuantity(memory*int64(o.Parallel), resource.BinarySI),
 	}
+	nodes := map[string]string{corev1.LabelOSStable: "linux"}
+	if j.Arch != "" {
+		nodes[corev1.LabelArchStable] = j.Arch
+	}
 	return corev1.PodSpec{
+		NodeSelector:  nodes,
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 		SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
