@@ -17,6 +17,12 @@ build:
 	@echo "compiling $(RECKON)"
 	@$(SHARED) $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
 
+# Cross-compiles, for example bin/darwin-arm64/reckon. Go decides what is out of date.
+bin/%/reckon: FORCE
+	@echo "compiling $@"
+	@$(SHARED) GOOS=$(word 1,$(subst -, ,$*)) GOARCH=$(word 2,$(subst -, ,$*)) $(GO) build -ldflags "$(STAMP)" -o $@ .
+FORCE:
+
 drill: build
 	$(RECKON) run default
 
@@ -86,7 +92,7 @@ test-kind: test-nodes
 VERSIONS = $(sort $(shell grep -hoE $(1) drills/*.yaml))
 digests: build
 	rm -rf bin/digests
-	$(RECKON) build --cache bin/digests --from release etcd kwok \
+	$(RECKON) build --cache bin/digests --from release etcd kwok kubernetes argo-rollouts \
 	  $(addprefix kubernetes@,$(call VERSIONS,'v1\.3[0-9]\.[0-9]+')) $(addprefix argo-rollouts@,$(call VERSIONS,'v1\.([7-9]|1[0-9])\.[0-9]+'))
 	sort -k2 bin/digests/releases.sha256 > harness/toolchain/pins/releases.sha256
 
@@ -97,6 +103,7 @@ unit:
 lint:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 	$(SHARED) $(GO) vet ./...
+	$(SHARED) GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 	$(SHARED) $(GO) tool staticcheck ./...
 
 bench: TIER = long
@@ -175,6 +182,8 @@ install: | $(RECKON)
 $(RECKON):
 	$(MAKE) build
 
-# Archive, Debian package and image, in bin/dist (docs/install.md).
+# Archives, Debian package and image, in bin/dist (docs/install.md). CROSS lists the platforms
+# that get an archive in addition to this machine's.
+CROSS ?= darwin-arm64 linux-arm64
 dist: build
-	.ci/dist
+	CROSS='$(CROSS)' .ci/dist

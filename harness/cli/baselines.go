@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/toolchain"
 )
 
-// baselines are the recordings of a version's cells, whatever drill they were made by.
+// baselines returns the recordings of a version's cells, from any drill.
 func baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
 	return atOnce(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
@@ -91,8 +91,8 @@ func (a *app) warnOfOtherKubernetes(baselines []report.Run, p *plan.Plan) {
 	}
 }
 
-// isOf says whether a recording is of what a cell would run. Where nobody chose a
-// Kubernetes, it may be one of another: the default moves on, recordings do not.
+// isOf reports whether r recorded what c would run. If c uses the default Kubernetes version, any
+// version matches, because recordings outlive a change of the default.
 func isOf(r compare.Run, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false

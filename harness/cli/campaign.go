@@ -30,7 +30,7 @@ const longestReason = 200
 // planned are the flags whose say a campaign has already, plannedGate those of a gate.
 var (
 	planned = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
-		"context", "on", "namespace", "image", "shards", "cpu"}
+		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
 	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
 )
 
@@ -281,6 +281,10 @@ func (a *app) resume(ctx context.Context, name string, f *runFlags) error {
 	}
 	if c.Pods != nil {
 		return w.resumeInPods(ctx, left)
+	}
+	if err := a.requireLinux(); err != nil {
+		c.Release()
+		return err
 	}
 	return w.carryOut(ctx, w.rest(p, left), w.options())
 }

@@ -36,7 +36,7 @@ type IO struct {
 func Main(ctx context.Context, args []string, streams IO) int {
 	ctx, stop := signal.NotifyContext(ctx, endings()...)
 	defer stop()
-	a := &app{IO: streams}
+	a := &app{IO: streams, args: args}
 	root := newRoot(a)
 	root.SetArgs(append([]string{}, args...)) // nil would mean os.Args
 	root.SetOut(streams.Out)
@@ -85,6 +85,8 @@ type app struct {
 	cache          string
 	clusters       string
 	from           string
+	args           []string // the command line, without the program's name
+	goos           string   // replaces runtime.GOOS in tests
 }
 
 // helpWidth is that of the help where no terminal says how wide it is.
@@ -101,7 +103,10 @@ controller version predicts.
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitRefused, ExitCleanup),
 		Example:       examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
-		Version: ownVersion(), PersistentPreRunE: a.checkSubjects,
+		Version: ownVersion(),
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			return cmp.Or(a.checkSubjects(cmd, args), a.checkPlatform(cmd))
+		},
 	})
 	root.SetFlagErrorFunc(unknownFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "no progress on standard error")

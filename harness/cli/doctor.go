@@ -42,15 +42,19 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	if err != nil {
 		return usage(err)
 	}
-	var all []finding
-	for _, look := range []func(context.Context) []finding{
+	looks := []func(context.Context) []finding{
 		func(ctx context.Context) []finding {
 			return []finding{platform(), goCommand(ctx), compiler(), freeDisk(cache), freeMemory(), openFiles()}
 		},
 		func(ctx context.Context) []finding { return []finding{a.registry(ctx)} },
 		a.kindFindings,
 		func(ctx context.Context) []finding { return []finding{nodeBuild(ctx)} },
-	} {
+	}
+	if a.system() != "linux" { // the other checks are about running clusters
+		looks = []func(context.Context) []finding{a.notLinux}
+	}
+	var all []finding
+	for _, look := range looks {
 		found := within(ctx, look)
 		if ctx.Err() != nil { // what was found then is no finding
 			return &exitError{ExitAborted, errors.New("interrupted: not everything was looked at")}
@@ -112,7 +116,12 @@ func (a *app) tellJSON(findings []finding) error {
 }
 
 func platform() finding {
-	return finding{ok: runtime.GOOS == "linux", what: fmt.Sprintf("%s/%s, %d CPUs: embedded clusters run on Linux only", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())}
+	return finding{ok: true, what: fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())}
+}
+
+func (a *app) notLinux(context.Context) []finding {
+	return []finding{{what: fmt.Sprintf("%s/%s: check, predict, search and the commands that read recordings work here. Drills need Linux: %s",
+		a.system(), runtime.GOARCH, dockerRun([]string{"run", "default"}))}}
 }
 
 func goCommand(ctx context.Context) finding {
@@ -123,7 +132,7 @@ func goCommand(ctx context.Context) finding {
 	if err != nil {
 		return finding{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
 	}
-	return finding{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": builds every component whose go.mod wants no newer one"}
+	return finding{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) + ": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
 }
 
 func compiler() finding {

@@ -28,13 +28,11 @@ func infoOf(program string) (*buildinfo.BuildInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := elf.NewFile(bytes.NewReader(raw))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", program, err)
-	}
-	for i, s := range f.Progs {
-		if s.Vaddr == 0 && s.Filesz == 0 {
-			binary.LittleEndian.PutUint64(raw[segments+i*segmentSize+segmentAddress:], 1)
+	if f, err := elf.NewFile(bytes.NewReader(raw)); err == nil { // a macOS program is not ELF
+		for i, s := range f.Progs {
+			if s.Vaddr == 0 && s.Filesz == 0 {
+				binary.LittleEndian.PutUint64(raw[segments+i*segmentSize+segmentAddress:], 1)
+			}
 		}
 	}
 	info, err := buildinfo.Read(bytes.NewReader(raw))
