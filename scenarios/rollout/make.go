@@ -194,7 +194,7 @@ func (c *Course) lose(pods Pods) {
 		c.inVain("there is no ready pod of a %s version then%s", pods.Of, c.overtaken())
 		return
 	}
-	n := min(pods.Pods, rs.Available)
+	n := min(pods.outOf(rs.Available), rs.Available)
 	if n < pods.Pods {
 		c.note("there are %d then, and all of them are lost", n)
 	}
@@ -212,9 +212,9 @@ func (c *Course) regain(pods Pods) {
 	switch {
 	case c.lost[version] == 0:
 		c.inVain("no pod of a %s version is lost then", pods.Of)
-	case pods.Pods == 0:
+	case pods.Pods == 0 && pods.Percent == 0:
 		c.miss(version, 0)
 	default:
-		c.miss(version, c.lost[version]-pods.Pods)
+		c.miss(version, c.lost[version]-pods.outOf(c.lost[version]))
 	}
 }

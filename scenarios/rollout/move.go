@@ -84,8 +84,29 @@ type Details struct {
 
 // Pods are some of a version's: Of is one of roles. Regaining none is regaining all.
 type Pods struct {
-	Pods int    `json:"pods,omitempty"`
-	Of   string `json:"of"`
+	Pods int `json:"pods,omitempty"`
+	// Percent replaces Pods: a share of the ready pods to lose, or of the lost pods to regain.
+	Percent int    `json:"percent,omitempty"`
+	Of      string `json:"of"`
+}
+
+// outOf returns how many of total pods are meant. A percentage is rounded up.
+func (p Pods) outOf(total int) int {
+	if p.Percent > 0 {
+		return (total*p.Percent + 99) / 100
+	}
+	return p.Pods
+}
+
+// String returns a phrase such as "3 canary", "80% stable" or "canary".
+func (p Pods) String() string {
+	switch {
+	case p.Percent > 0:
+		return fmt.Sprintf("%d%% %s", p.Percent, p.Of)
+	case p.Pods > 0:
+		return fmt.Sprintf("%d %s", p.Pods, p.Of)
+	}
+	return p.Of
 }
 
 // The roles that a version can have.
@@ -156,11 +177,14 @@ func (m Move) check() error {
 		if pods != nil && !slices.Contains(Roles(), pods.Of) {
 			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Of, strings.Join(Roles(), " or "), nearest.Hint(pods.Of, Roles()))
 		}
+		if pods != nil && pods.Percent != 0 && (pods.Percent < 0 || pods.Percent > 100 || pods.Pods != 0) {
+			return fmt.Errorf("expected either a number of pods or a percentage from 1 to 100")
+		}
 	}
 	switch {
 	case m.By != "" && !slices.Contains(Others(), m.By):
 		return fmt.Errorf("by %s: expected %s%s", m.By, strings.Join(Others(), " or "), nearest.Hint(m.By, Others()))
-	case m.Lose != nil && m.Lose.Pods < 1:
+	case m.Lose != nil && m.Lose.Pods < 1 && m.Lose.Percent == 0:
 		return fmt.Errorf("lose: how many pods? Expected at least 1, such as %q", forms[0])
 	case m.Regain != nil && m.Regain.Pods < 0:
 		return fmt.Errorf("regain: %d is no number of pods", m.Regain.Pods)
@@ -259,18 +283,23 @@ func (m *Move) phrase(verb string, args []string) error {
 	return fmt.Errorf("%q is no move%s; %s", text, nearest.Hint(text, append(slices.Clone(words), "lose", "regain", "scale", "load", "wait", "until", "controller")), expected())
 }
 
-// podsOf reads "3 canary", "canary 3" or "canary".
+// podsOf parses "3 canary", "canary 3", "80% canary" or "canary".
 func podsOf(args []string) (*Pods, error) {
 	var out Pods
-	for _, arg := range args {
-		n, err := strconv.Atoi(arg)
-		switch {
-		case err == nil && out.Pods == 0:
-			out.Pods = n
-		case err != nil && out.Of == "":
+	for _, arg := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), " %", "%")) {
+		digits, percent := strings.CutSuffix(arg, "%")
+		n, err := strconv.Atoi(digits)
+		switch numeric := percent || strings.ContainsAny(arg, "0123456789"); {
+		case !numeric && out.Of == "":
 			out.Of = arg
+		case !numeric || out.Pods != 0 || out.Percent != 0:
+			return nil, fmt.Errorf("unexpected %q", arg)
+		case err != nil || percent && (n < 1 || n > 100):
+			return nil, fmt.Errorf("%q is not a number of pods or a whole percentage from 1 to 100", arg)
+		case percent:
+			out.Percent = n
 		default:
-			return nil, fmt.Errorf("%q is too much", arg)
+			out.Pods = n
 		}
 	}
 	if out.Of == "" {
@@ -294,11 +323,9 @@ func (m Move) String() string {
 	case m.Revision > 0:
 		text = fmt.Sprintf("%s to %d", m.Word, m.Revision)
 	case m.Lose != nil:
-		text = fmt.Sprintf("lose %d %s", m.Lose.Pods, m.Lose.Of)
-	case m.Regain != nil && m.Regain.Pods > 0:
-		text = fmt.Sprintf("regain %d %s", m.Regain.Pods, m.Regain.Of)
+		text = "lose " + m.Lose.String()
 	case m.Regain != nil:
-		text = "regain " + m.Regain.Of
+		text = "regain " + m.Regain.String()
 	case m.Scale != nil:
 		text = fmt.Sprintf("scale %d", *m.Scale)
 	case m.Steps != nil:
@@ -332,4 +359,4 @@ func (m Move) OfController() bool {
 func Words() []string { return slices.Clone(words) }
 
 // Pattern matches phrases, for editors.
-const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`
+const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`

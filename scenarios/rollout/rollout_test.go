@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/golden"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/keytest"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/strict"
 	"reckon.dev/reckon/scenarios/rollout"
@@ -155,6 +156,28 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 	}
 }
 
+func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]int{
+		"lose 80% stable": 8, "lose 25 % of stable": 3, "lose 1% stable": 1, "{lose: {percent: 100, of: stable}}": 10,
+		"lose 80% stable, regain 50% stable": 4,
+	} {
+		p := with(t, "{replicas: 10, script: ["+script+"]}").(*rollout.Params)
+		rules, _ := rollouts.RulesFor("v1.8.2")
+		c := rollout.NewCourse(rules, p.Model())
+		for _, m := range p.Script {
+			var reread rollout.Move
+			if raw, _ := json.Marshal(m); json.Unmarshal(raw, &reread) != nil {
+				t.Fatalf("%s cannot be read back", raw)
+			}
+			c.Take(reread)
+		}
+		if got := c.Lost("v1"); got != want {
+			t.Errorf("%s: %d pods are lost, want %d", script, got, want)
+		}
+	}
+}
+
 func TestMistakesNameTheirPlaceAndTheNearestWord(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
@@ -162,7 +185,9 @@ func TestMistakesNameTheirPlaceAndTheNearestWord(t *testing.T) {
 		"- update\n- lose 3 canari":        `p:3: script[1]: "canari" is no version whose pods can be named, expected canary or stable, did you mean "canary"?`,
 		"- lose canary":                    `p:2: script[0]: lose: how many pods?`,
 		"- lose 3":                         `p:2: script[0]: lose: whose pods? Say canary or stable`,
-		"- lose 3 4 canary":                `p:2: script[0]: lose: "4" is too much`,
+		"- lose 3 4 canary":                `p:2: script[0]: lose: unexpected "4"`,
+		"- lose 120% stable":               `p:2: script[0]: lose: "120%" is not a number of pods or a whole percentage from 1 to 100`,
+		"- lose 0.8 stable":                `p:2: script[0]: lose: "0.8" is not a number of pods`,
 		"- {lose: {pods: 3, off: canary}}": `p:2: script[0].lose.off: unknown field, did you mean "of"?`,
 		"- {loose: {pods: 3, of: canary}}": `p:2: script[0].loose: unknown field, did you mean "lose"?`,
 		"- {scale: 3, until: 5}":           `p:2: script[0]: bad move {"scale":3,"until":5}: a mapping has exactly one of`,

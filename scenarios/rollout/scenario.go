@@ -92,7 +92,7 @@ func (Scenario) Needs(params any) cluster.Capabilities {
 func (Scenario) Defaults() any {
 	c := moves.DefaultCanary()
 	return &Params{
-		Script:   Script{{Word: Update}, {Details: Details{Lose: &Pods{3, Canary}}}, {Word: Abort}, {Word: Retry}, {Word: Promote}},
+		Script:   Script{{Word: Update}, {Details: Details{Lose: &Pods{Pods: 3, Of: Canary}}}, {Word: Abort}, {Word: Retry}, {Word: Promote}},
 		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortDelay: 5,
 		Quiet: scenario.Duration(10 * time.Second),
 	}
