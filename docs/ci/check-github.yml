@@ -1,6 +1,9 @@
 name: rollouts
 on: {pull_request: {}}
-permissions: {contents: read, security-events: write}
+permissions:
+  contents: read
+  security-events: write
+  actions: read # upload-sarif needs this in a private repository
 jobs:
   check:
     runs-on: ubuntu-latest
@@ -13,4 +16,5 @@ jobs:
     - run: ~/.local/bin/reckon check . --against "origin/$GITHUB_BASE_REF" -o github -o sarif=reckon.sarif
     - uses: github/codeql-action/upload-sarif@v4
       if: always()
+      continue-on-error: true # the upload fails if code scanning is off; the step above decides the result
       with: {sarif_file: reckon.sarif}

@@ -17,4 +17,9 @@ jobs:
       with: {path: ~/.cache/reckon/bin, key: 'reckon-${{ github.run_id }}'}
     - uses: actions/upload-artifact@v7
       if: always()
-      with: {name: drill, path: results/runs}
+      with:
+        name: drill
+        path: |
+          results/campaigns
+          results/runs
+          !results/runs/latest

@@ -8,5 +8,5 @@ drill:
   - reckon run ci/drill.yaml --junit junit.xml
   artifacts:
     when: always
-    paths: [results/runs]
+    paths: [results/campaigns, results/runs]
     reports: {junit: junit.xml}

@@ -58,6 +58,21 @@ func TestCommandsThatAreWrittenDownExist(t *testing.T) {
 	}
 }
 
+func TestCIExamplesKeepTheCampaignPageAndWorkInPrivateRepositories(t *testing.T) {
+	t.Parallel()
+	for file, settings := range map[string][]string{
+		"github.yml":       {"results/campaigns", "results/runs"},
+		"gitlab.yml":       {"results/campaigns", "results/runs"},
+		"check-github.yml": {"actions: read", "security-events: write", "continue-on-error: true"},
+	} {
+		for _, setting := range settings {
+			if !strings.Contains(text(t, "docs/ci/"+file), setting) {
+				t.Errorf("%s is missing %q", file, setting)
+			}
+		}
+	}
+}
+
 func TestACommandThatIsNoneIsFound(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
