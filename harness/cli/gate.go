@@ -229,6 +229,11 @@ func (w *work) gate(ctx context.Context, f *gateFlags, p gatePlan, s *suite.Suit
 		w.hint(nil)
 		return buildError(ctx, err)
 	}
+	if page, err := w.page(w.whole(results)); err != nil {
+		complaint(w.Err, fmt.Sprintf("the campaign's page: %v", err))
+	} else {
+		w.progress.line("all runs: %s", page)
+	}
 	joined, of := p.joined(f)
 	var sides [3][]report.Run
 	for _, r := range w.whole(results) {

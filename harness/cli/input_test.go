@@ -189,4 +189,7 @@ func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
 	if code != cli.ExitPass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
+	if pages, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.PageFile)); len(pages) == 0 {
+		t.Error("the gate's campaign has no page")
+	}
 }

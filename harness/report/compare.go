@@ -27,7 +27,7 @@ func Comparison(w io.Writer, c compare.Comparison, o TextOptions) error {
 			t.print("\n")
 		}
 		first = false
-		t.compared(c, cell)
+		t.compared(c, cell, cellWord(cell))
 	}
 	t.alone(c)
 	return t.err
@@ -57,8 +57,8 @@ func cellWord(c compare.Cell) string {
 	return "SAME"
 }
 
-func (t *textWriter) compared(c compare.Comparison, cell compare.Cell) {
-	t.print("%s  %s\n", t.colored(cellWord(cell), cellWord(cell)), visible(cell.Cell))
+func (t *textWriter) compared(c compare.Comparison, cell compare.Cell, heading string) {
+	t.print("%s  %s\n", t.colored(heading, heading), visible(cell.Cell))
 	a, b := sideLines(cell)
 	t.paragraph(indent+"A  ", a)
 	t.paragraph(indent+"B  ", b)
@@ -252,7 +252,7 @@ func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonStory(c)), md(c.A), md(c.B))
 	for _, cell := range c.Cells {
 		if worthTelling(cell) {
-			markdownCompared(&b, c, cell)
+			markdownCompared(&b, c, cell, cellWord(cell))
 		}
 	}
 	for _, side := range []struct {
@@ -270,9 +270,9 @@ func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	return err
 }
 
-func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cell) {
+func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cell, heading string) {
 	lineA, lineB := sideLines(cell)
-	fmt.Fprintf(b, "\n## %s: %s\n\n- A: %s\n- B: %s\n", cellWord(cell), md(cell.Cell), md(lineA), md(lineB))
+	fmt.Fprintf(b, "\n## %s: %s\n\n- A: %s\n- B: %s\n", heading, md(cell.Cell), md(lineA), md(lineB))
 	if cell.Missing != "" {
 		fmt.Fprintf(b, "- %s\n", md(cell.Missing))
 	}

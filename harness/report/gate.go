@@ -36,7 +36,7 @@ func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
 	for _, c := range d.Cells {
 		if c.Pair >= 0 && worthTelling(d.Comparison.Cells[c.Pair]) {
 			t.print("\n")
-			t.compared(d.Comparison, d.Comparison.Cells[c.Pair])
+			t.compared(d.Comparison, d.Comparison.Cells[c.Pair], strings.ToUpper(string(c.Class)))
 		}
 	}
 	t.print("\n")
@@ -187,9 +187,9 @@ func GateMarkdown(w io.Writer, d gate.Decision) error {
 		t.Rows = append(t.Rows, []string{string(c.Class), c.Cell, decided(d, c)})
 	}
 	markdownTable(&b, t)
-	for _, c := range d.Comparison.Cells {
-		if worthTelling(c) {
-			markdownCompared(&b, d.Comparison, c)
+	for _, c := range d.Cells {
+		if c.Pair >= 0 && worthTelling(d.Comparison.Cells[c.Pair]) {
+			markdownCompared(&b, d.Comparison, d.Comparison.Cells[c.Pair], strings.ToUpper(string(c.Class)))
 		}
 	}
 	_, err := io.WriteString(w, b.String())
