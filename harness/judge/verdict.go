@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
@@ -44,6 +45,8 @@ type Verdict struct {
 	Reasons    []string      `json:"reasons,omitempty"`
 	Claims     []ClaimResult `json:"claims"`
 	Guards     []GuardResult `json:"guards"`
+	// Stopped reports that the outcome is invalid only because the run was stopped deliberately.
+	Stopped bool `json:"stopped,omitempty"`
 	// Disagreements are when and why weights and answers did not agree.
 	Disagreements []Disagreement        `json:"disagreements,omitempty"`
 	Measures      []MeasureResult       `json:"measures,omitempty"`
@@ -155,6 +158,7 @@ func (v *Verdict) decide(set *series.Set) {
 	switch {
 	case len(set.Faults) > 0:
 		v.Outcome, v.Reasons = Invalid, append(v.Reasons, broken...)
+		v.Stopped = !slices.ContainsFunc(set.Faults, func(f series.Fault) bool { return f.What != recording.FaultStop })
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
 		if why := starved(set); why != "" {

@@ -401,6 +401,9 @@ type Late struct {
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
+// FaultStop is the What of a Fault that records a deliberate stop instead of a failure.
+const FaultStop = "stop"
+
 // Fault makes a run invalid: the environment or the recorder failed.
 type Fault struct {
 	// What failed: "argo-rollouts", "kube-apiserver", "recorder", "script".

@@ -18,27 +18,31 @@ type Answers struct{ Predicted, Safe string }
 const (
 	predicted   = "as predicted"
 	unpredicted = "not as predicted"
+	stopped     = "stopped"
 	safe        = "safe"
 	unsafe      = "unsafe"
 )
 
 // severity has the answers to the first question, the worst first.
 func severity() []string {
-	return []string{unpredicted, string(judge.Invalid), string(judge.Undecided), predicted}
+	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
 }
 
 // AnswersOf a run: claims give the first one, guards the second. A run that is invalid
 // or inconclusive says so in place of the first one. The former tells nothing else, the
-// latter may have seen enough to call it unsafe, and never to call it safe.
+// latter may have seen enough to call it unsafe, and never to call it safe. The same holds
+// for a stopped run. A guard that broke although it was predicted safe is a wrong prediction.
 func AnswersOf(v judge.Verdict) Answers {
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	out := Answers{Predicted: predicted}
 	switch {
+	case v.Stopped:
+		out.Predicted = stopped
 	case v.Outcome == judge.Invalid:
 		return Answers{Predicted: string(judge.Invalid)}
 	case v.Outcome == judge.Undecided:
 		out.Predicted = string(judge.Undecided)
-	case claims.broken > 0, v.Outcome == judge.Fail && guards.broken == 0:
+	case claims.broken > 0, slices.ContainsFunc(v.Guards, brokeUnexpectedly), v.Outcome == judge.Fail && guards.broken == 0:
 		out.Predicted = unpredicted
 	case claims.unclear > 0:
 		out.Predicted = string(judge.Undecided)
@@ -46,10 +50,15 @@ func AnswersOf(v judge.Verdict) Answers {
 	switch {
 	case guards.broken > 0:
 		out.Safe = unsafe
-	case guards.all > 0 && guards.unclear == 0 && v.Outcome != judge.Undecided:
+	case guards.all > 0 && guards.unclear == 0 && v.Outcome != judge.Undecided && !v.Stopped:
 		out.Safe = safe
 	}
 	return out
+}
+
+// brokeUnexpectedly reports whether g broke although the model predicted a value within its limit.
+func brokeUnexpectedly(g judge.GuardResult) bool {
+	return g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit
 }
 
 // String is "AS PREDICTED, UNSAFE".

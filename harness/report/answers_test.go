@@ -47,6 +47,25 @@ func TestARunHasTwoAnswers(t *testing.T) {
 	}
 }
 
+func TestAnswersOfStoppedAndMispredictedRuns(t *testing.T) {
+	guard := func(status judge.Status, predicted, worst float64) []judge.GuardResult {
+		return []judge.GuardResult{{ID: "overload", Status: status, Limit: 1.5, Expected: &predicted, Worst: &worst}}
+	}
+	for want, c := range map[string]struct {
+		verdict judge.Verdict
+		story   string
+	}{
+		"STOPPED":                  {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Held, 1, 1)}, "stopped deliberately"},
+		"STOPPED, UNSAFE":          {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Broken, 2, 2)}, "stopped deliberately"},
+		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 1, 2)}, "although the model predicted it safe"},
+		"AS PREDICTED, UNSAFE":     {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 2, 2)}, "what the model predicts is unsafe"},
+	} {
+		if got := AnswersOf(c.verdict).String(); got != want || !strings.Contains(story(c.verdict), c.story) {
+			t.Errorf("%s: %s, want %s: %s", got, story(c.verdict), want, c.story)
+		}
+	}
+}
+
 func TestTheLastLineCountsBothAnswers(t *testing.T) {
 	run := func(o judge.Outcome, guards ...judge.Status) judge.Verdict {
 		return verdictOf(o, []judge.Status{judge.Held}, guards)

@@ -69,7 +69,7 @@ func markdownRun(b *strings.Builder, r Run) {
 		fmt.Fprintf(b, "- Note: %s\n", md(n))
 	}
 	if v.Outcome != judge.Pass {
-		fmt.Fprintf(b, "\n%s:\n\n", whyTitle(v.Outcome))
+		fmt.Fprintf(b, "\n%s:\n\n", whyTitle(v))
 		for _, r := range v.Reasons {
 			fmt.Fprintf(b, "- %s\n", md(r))
 		}

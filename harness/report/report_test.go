@@ -73,8 +73,8 @@ func TestTheHeadlineTellsOfTheGuardThatWasNotForeseen(t *testing.T) {
 	}{
 		"one foreseen": {[]judge.GuardResult{foreseen}, ", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s."},
 		"two foreseen": {[]judge.GuardResult{foreseen, guard("sizes", 3, 3)}, ", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s (and 1 guard more)."},
-		"the second":   {[]judge.GuardResult{foreseen, worse}, "; errors reached 35 against a limit of 1, for 2 s (and 1 guard more)."},
-		"the first":    {[]judge.GuardResult{worse, foreseen}, "; errors reached 35 against a limit of 1, for 2 s (and 1 guard more)."},
+		"the second":   {[]judge.GuardResult{foreseen, worse}, "; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
+		"the first":    {[]judge.GuardResult{worse, foreseen}, "; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardStory(judge.Verdict{Guards: c.guards}, true); got != c.want {

@@ -281,7 +281,7 @@ func (t *textWriter) reasons(v judge.Verdict) {
 	if v.Outcome == judge.Pass || v.Outcome != judge.Fail && len(v.Reasons) == 1 { // which the story tells in full
 		return
 	}
-	t.print("\n%s%s:\n", indent, whyTitle(v.Outcome))
+	t.print("\n%s%s:\n", indent, whyTitle(v))
 	for _, r := range v.Reasons {
 		t.paragraph(indent+"- ", r)
 	}

@@ -40,11 +40,14 @@ func tallyGuards(v judge.Verdict) (t tally) {
 func word(s judge.Status) string { return strings.ToUpper(string(s)) }
 
 // whyTitle heads the reasons of a run that did not pass.
-func whyTitle(o judge.Outcome) string {
-	if o == judge.Fail {
+func whyTitle(v judge.Verdict) string {
+	switch {
+	case v.Stopped:
+		return "Why the run is incomplete"
+	case v.Outcome == judge.Fail:
 		return "Why the run failed"
 	}
-	return "Why the run is " + string(o)
+	return "Why the run is " + string(v.Outcome)
 }
 
 // claimWord is a claim's result, with the gate's say where it changes the matter.
@@ -109,6 +112,9 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 // story tells the run in one sentence.
 func story(v judge.Verdict) string {
 	claims := tallyClaims(v)
+	if v.Stopped {
+		return "The drill was stopped deliberately, so its results are incomplete: " + first(v.Reasons) + "."
+	}
 	switch v.Outcome {
 	case judge.Invalid:
 		return "The environment or the recorder failed, so the run proves nothing: " + first(v.Reasons) + "."
@@ -182,6 +188,9 @@ func guardStory(v judge.Verdict, claimsHeld bool) string {
 	}
 	g := broken[told]
 	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), secs(g.AboveSec))
+	if brokeUnexpectedly(g) {
+		what += ", although the model predicted it safe"
+	}
 	if len(broken) > 1 {
 		what += fmt.Sprintf(" (and %s more)", count(len(broken)-1, "guard"))
 	}
