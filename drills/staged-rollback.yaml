@@ -13,7 +13,7 @@ spec:
     params:
       script:
       - update
-      - promote full       # past pauses that wait for somebody, if there are any
+      - promote full       # skipped unless the update waits at an indefinite pause
       - roll back          # jumps to the last setWeight, with one pod there
       - drop last weight
       - roll back          # to the update again
@@ -25,4 +25,3 @@ spec:
       minPodsPerReplicaSet: 1
       steps: [5, pause 10s, 100]
       rollbackWindow: 3
-      productionReplicas: 20

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/witness"
 )
 
 func newCluster(a *app) *cobra.Command {
@@ -168,12 +169,14 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	if err != nil {
 		return &exitError{worst(codesOfFailure(ctx, err)), err}
 	}
-	if rollouts != nil {
+	err = witness.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
+	if err == nil && rollouts != nil {
 		st.line("starting Argo Rollouts %s", f.rollouts)
-		if err := rollouts.Accompany(ctx, c); err != nil {
-			err = errors.Join(err, cluster.Left("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
-			return &exitError{worst(codesOfFailure(ctx, err)), err}
-		}
+		err = rollouts.Accompany(ctx, c)
+	}
+	if err != nil {
+		err = errors.Join(err, cluster.Left("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
+		return &exitError{worst(codesOfFailure(ctx, err)), err}
 	}
 	st.line("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {

@@ -70,7 +70,12 @@ type command struct {
 
 func (p *place) start(args ...string) *command {
 	p.t.Helper()
-	c := &command{place: p, cmd: exec.Command(p.reckon, append(args, "--clusters", p.clusters)...), lines: make(chan string, 10000)}
+	return p.startCommand(exec.Command(p.reckon, append(args, "--clusters", p.clusters)...))
+}
+
+func (p *place) startCommand(cmd *exec.Cmd) *command {
+	p.t.Helper()
+	c := &command{place: p, cmd: cmd, lines: make(chan string, 10000)}
 	c.cmd.Env = append(append(os.Environ(), "TMPDIR="+p.temps), p.env...)
 	c.cmd.Stdout = &c.stdout
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

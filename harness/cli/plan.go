@@ -17,7 +17,7 @@ import (
 
 func newPlan(a *app) *cobra.Command {
 	var o plan.Overrides
-	var yours yoursFlags
+	var yours stagedFlags
 	var output string
 	var shards int
 	cmd := &cobra.Command{
@@ -27,7 +27,7 @@ func newPlan(a *app) *cobra.Command {
 
 With --context it is about a Rollout on a cluster of yours, which --rollout names: every
 write, what the model predicts there, and what is left if Reckon dies in between. Nothing
-is written. -o role prints Roles with the rights that it takes.`,
+is written, and read access is enough. -o role prints the RBAC objects for the run.`,
 		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github", "sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
 			"reckon plan staged-rollback --context stage --rollout shop/checkout"),
 		Args:              drillArg,
@@ -50,6 +50,9 @@ is written. -o role prints Roles with the rights that it takes.`,
 	overrideFlags(cmd, &o)
 	parallelFlag(cmd, &o.Parallel)
 	yours.add(cmd)
+	yours.rbac.add(cmd)
+	yours.rbac.addControllerNamespace(cmd)
+	allowDriftFlag(cmd, &yours.allowDrift)
 	cmd.Flags().IntVar(&shards, "shards", 0, "deal the cells to so many machines; -o github and gitlab print the matrix of jobs")
 	outputs(cmd, &output, "text", "json", "github", "gitlab", roleOutput)
 	before(cmd, func(*cobra.Command) error {

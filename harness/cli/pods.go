@@ -81,9 +81,9 @@ func (f *podsFlags) check(given func(flag string) bool) error {
 
 // admit opens the way to a cluster that is trusted for Jobs, and settles the namespace.
 func (a *app) admit(ctx context.Context, f yoursFlags, pods *campaign.Pods) (*trust.Access, error) {
-	access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: pods.Context, Namespace: pods.Namespace, Tier: trust.Jobs})
+	access, err := a.openTrusted(ctx, f, trust.Wish{Context: pods.Context, Namespace: pods.Namespace, Tier: trust.Jobs})
 	if err != nil {
-		return nil, barred(err)
+		return nil, err
 	}
 	if pods.Namespace == "" && len(access.Namespaces) > 1 {
 		return nil, usage(fmt.Errorf("--namespace is missing: expected one of %s", strings.Join(access.Namespaces, ", ")))

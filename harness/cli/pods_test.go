@@ -112,7 +112,7 @@ func (y *yard) whole(c *command, cells int) {
 func TestACampaignAsAJob(t *testing.T) {
 	y := newYard(t)
 	y.start("trust", "-n", y.namespace, "--tier", "template").exits(0)
-	y.ends(y.campaign(1, 1), cli.ExitRefused, "this wants jobs")
+	y.ends(y.campaign(1, 1), cli.ExitRefused, "this command needs jobs")
 	y.start("trust", "-n", y.namespace, "--tier", "jobs").exits(0)
 	y.ends(y.campaign(1, 1, "--kubernetes", "v1.33.4"), cli.ExitUsage, "it lacks kubernetes v1.33.4")
 	y.ends(y.campaign(1, 1, "--image", "No/Name"), cli.ExitUsage, "InvalidImageName")

@@ -41,6 +41,8 @@ type runFlags struct {
 	keep, ginkgo bool
 	yours        yoursFlags
 	pods         podsFlags
+	rbac         rbacFlags
+	allowDrift   bool
 }
 
 func newRun(a *app) *cobra.Command {
@@ -59,7 +61,7 @@ the latest, that of a name, or the latest of a drill. Runs that passed, failed
 or were inconclusive stay; those that were interrupted or invalid are run again.
 
 With --on the cells run in the pods of one Job, on a cluster that is trusted for the
-tier jobs, and are filed here. -o role with -n prints Roles with the rights that it takes.
+tier jobs, and are filed here. -o role with -n prints the RBAC objects that this needs.
 
 With --context a script is played on a Rollout of yours, as plan has shown it with the
 same flags: --plan takes the hash that it prints.
@@ -93,6 +95,8 @@ same flags: --plan takes the hash that it prints.
 	overrideFlags(cmd, &f.Overrides)
 	f.yours.add(cmd)
 	f.pods.add(cmd)
+	f.rbac.add(cmd)
+	allowDriftFlag(cmd, &f.allowDrift)
 	a.fromFlag(cmd)
 	resultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.label, "label-filter", "", "Ginkgo label filter over scenarios, providers and versions, e.g. 'rollback-window && argo-rollouts-v1.8.2'")
@@ -115,7 +119,7 @@ func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
 		if f.pods.Namespace == "" {
 			return usage(errors.New("-o role prints the rights of --on in a --namespace, which is missing; those of --context prints `reckon plan`"))
 		}
-		return a.printRoles(job.Rights(f.pods.Namespace))
+		return a.printRBAC(f.rbac, job.Rights(f.pods.Namespace))
 	}
 	if err := f.pods.check(cmd.Flags().Changed); err != nil {
 		return usage(err)

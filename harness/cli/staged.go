@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/engine"
@@ -18,6 +21,23 @@ import (
 	"reckon.dev/reckon/harness/witness"
 	"reckon.dev/reckon/scenarios/rollout"
 )
+
+// stagedFlags are the flags of a drill on an existing cluster.
+type stagedFlags struct {
+	yoursFlags
+	rbac       rbacFlags
+	allowDrift bool
+}
+
+func allowDriftFlag(cmd *cobra.Command, allow *bool) {
+	cmd.Flags().BoolVar(allow, "allow-drift", false, "with --context: change a Rollout that Argo CD or Flux manages; no sync may run during the drill")
+	before(cmd, func(cmd *cobra.Command) error {
+		if *allow && !cmd.Flags().Changed("context") && cmd.Flag("output").Value.String() != roleOutput {
+			return errors.New("--allow-drift requires --context")
+		}
+		return nil
+	})
+}
 
 // journals is where drills on clusters of somebody's write down what they change.
 func (a *app) journals() (string, error) {
@@ -53,37 +73,30 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*s
 	}, err
 }
 
-// stage finds a drill and the cluster that it is for, as far as it is trusted.
-func (a *app) stage(ctx context.Context, arg string, f yoursFlags, o plan.Overrides) (*staged.Drill, error) {
+// loadStaged loads a drill for the Rollout that --rollout names, and the tier needed to run it.
+func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*staged.Drill, trust.Tier, error) {
 	if o.Rollout == "" {
-		return nil, usage(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
+		return nil, "", usage(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
 	}
 	d, err := a.stagedDrill(ctx, arg, o)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
+	d.AllowDrift = allowDrift
 	tier, err := staged.Tier(d.Script)
-	if err != nil {
-		return nil, usage(err)
-	}
-	d.Site, d.Version, err = a.site(ctx, f, d.Namespace, tier, o.Versions)
-	return d, err
+	return d, tier, usage(err)
 }
 
-// planStaged shows what a drill would do to a Rollout of somebody's.
-func (a *app) planStaged(ctx context.Context, arg string, f yoursFlags, o plan.Overrides, output string) error {
-	if output == roleOutput {
-		d, err := a.stagedDrill(ctx, arg, o)
-		if err != nil {
-			return err
-		}
-		if _, err := staged.Tier(d.Script); err != nil {
-			return usage(err)
-		}
-		return a.printRoles(staged.Rights(d.Namespace, d.Name, d.Script))
-	}
-	d, err := a.stage(ctx, arg, f, o)
+// planStaged prints what a drill would do on an existing cluster. It needs read access only.
+func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.Overrides, output string) error {
+	d, tier, err := a.loadStaged(ctx, arg, o, f.allowDrift)
 	if err != nil {
+		return err
+	}
+	if output == roleOutput {
+		return a.printRBAC(f.rbac, append(staged.Rights(d.Namespace, d.Name, d.Script), d.ControllerRights(f.rbac.controllerNamespace)...))
+	}
+	if d.Site, d.Version, err = a.site(ctx, f.yoursFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
 		return err
 	}
 	p, err := d.Plan(ctx)
@@ -100,18 +113,35 @@ func (a *app) planStaged(ctx context.Context, arg string, f yoursFlags, o plan.O
 			Hash string `json:"hash"`
 		}{p, p.Hash()})
 	}
-	return a.printStaged(p, lacks)
+	var prerequisites []string
+	if !d.Access.Tier.Allows(tier) {
+		prerequisites = append(prerequisites, "raise the tier: "+trust.Command(f.context, d.Namespace, tier))
+	}
+	for _, r := range lacks {
+		prerequisites = append(prerequisites, "grant "+r.String()+" (-o role prints the RBAC objects)")
+	}
+	return a.printStaged(p, prerequisites)
 }
 
-func (a *app) printStaged(p *staged.Plan, lacks []trust.Right) error {
+func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
 	page := a.page()
 	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill, p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
 	page.Text("", "")
 	var rows [][]string
 	for i, s := range p.Moves {
-		rows = append(rows, []string{fmt.Sprintf("%d: %s", i+1, s.Move), s.By, s.Writes, leftOf(s.Left)})
+		takes := s.Duration().String()
+		if s.Skipped {
+			takes = "skipped"
+		}
+		rows = append(rows, []string{s.Title(i), s.By, s.Writes, takes, leftOf(s.Left)})
 	}
-	page.Table([]string{"MOVE", "MADE BY", "WRITES", "LEFT IF RECKON DIES THEN"}, rows...)
+	page.Table([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
+	page.Text("", "")
+	page.Text("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
+		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
+	if slices.ContainsFunc(p.Moves, func(s staged.Step) bool { return s.Skipped }) {
+		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
+	}
 	page.Text("", "")
 	head, rows := []string{"GUARD", "LIMIT"}, nil
 	for i, w := range p.Worst {
@@ -135,16 +165,16 @@ func (a *app) printStaged(p *staged.Plan, lacks []trust.Right) error {
 		page.Text("", "writes: "+w.String())
 	}
 	page.Text("", "others who write to it: "+strings.Join(p.Managers, ", "))
-	page.Text("", "at the end, also an early one, its spec is put back as it is now; what others change meanwhile stays")
-	page.Text("", "whoever wants it to end: "+p.Lever)
+	page.Text("", "restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
+	page.Text("", "to stop the drill: "+p.Lever)
 	for _, n := range p.Notes {
 		page.Text("", "note: "+n)
 	}
-	for _, r := range lacks {
-		page.Text("", "a right is missing: "+r.String()+" (-o role prints Roles to apply)")
+	for _, text := range prerequisites {
+		page.Text("", "before the run, "+text)
 	}
 	page.Text("", "")
-	page.Text("", "hash "+p.Hash()+": `reckon run` with --plan "+p.Hash()+" does this, and nothing else")
+	page.Text("", "hash "+p.Hash()+": to run this plan, pass the same flags to `reckon run` and add --plan "+p.Hash())
 	return page.Err()
 }
 
@@ -169,36 +199,59 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 	if f.planHash == "" {
 		return &exitError{ExitRefused, errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
 	}
-	d, err := a.stage(ctx, arg, yours, f.Overrides)
+	d, tier, err := a.loadStaged(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
 		return err
 	}
-	st := a.newStatus()
-	d.Results, d.Say = f.results, st.line
-	dir, out, err := d.Play(ctx, f.planHash)
-	if _, refused := errors.AsType[*trust.Refusal](err); refused {
-		return &exitError{ExitRefused, err}
+	if d.Site, d.Version, err = a.site(ctx, yours, d.Namespace, tier, f.Versions); err != nil {
+		return err
+	}
+	d.Results, d.Say = f.results, a.newStatus().line
+	result, playErr := d.Play(ctx, f.planHash)
+	if _, refused := errors.AsType[*trust.Refusal](playErr); refused {
+		return &exitError{ExitRefused, playErr}
 	}
 	var codes []int
-	if out.Verdict.Outcome != "" {
-		codes = append(codes, codeOf(out.Verdict.Outcome))
-		if err := a.print([]report.Run{out}, f.output, 0); err != nil {
-			return err
-		}
-		if f.output == "text" {
-			a.printPaths([]report.Run{out}, []engine.RunDir{dir}, "")
-		}
+	if result.Run.Verdict.Outcome != "" {
+		codes = append(codes, codeOf(result.Run.Verdict.Outcome))
 	}
-	if err != nil {
-		codes = append(codes, codeOfStaged(ctx, err))
-		complaint(a.Err, err.Error())
-	} else if err := a.lastLine([]report.Run{out}, 0, f.output); err != nil {
+	if playErr != nil {
+		codes = append(codes, codeOfStaged(ctx, playErr))
+	}
+	code := worst(codes)
+	err = a.printStagedRun(result, f.output, code)
+	if staged.IsStop(playErr) {
+		complaint(a.Err, "stopped: "+playErr.Error())
+	} else if playErr != nil {
+		complaint(a.Err, playErr.Error())
+	}
+	if result.Restored != "" {
+		// Other formats are read by programs, and must stay alone on standard output.
+		to := a.Err
+		if f.output == "text" {
+			to = a.Out
+		}
+		fmt.Fprintln(to, report.Visible(result.Restored))
+	}
+	if err != nil || code == ExitPass {
 		return err
 	}
-	if code := worst(codes); code != ExitPass {
-		return &exitError{code: code}
+	return &exitError{code: code}
+}
+
+// printStagedRun prints the report of a drill, if it has one.
+func (a *app) printStagedRun(result staged.Result, output string, code int) error {
+	if result.Run.Verdict.Outcome == "" {
+		return nil
 	}
-	return nil
+	runs := []report.Run{result.Run}
+	if err := a.print(runs, output, code); err != nil {
+		return err
+	}
+	if output == "text" {
+		a.printPaths(runs, []engine.RunDir{result.Dir}, "")
+	}
+	return a.lastLine(runs, 0, output)
 }
 
 // codeOfStaged is that of a drill that did not come to its end.
@@ -215,9 +268,9 @@ func codeOfStaged(ctx context.Context, err error) int {
 
 // cleanYours puts back what drills left on a cluster of somebody's.
 func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
-	access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: f.context, Tier: trust.Watch})
+	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Tier: trust.Watch})
 	if err != nil {
-		return barred(err)
+		return err
 	}
 	dir, err := a.journals()
 	if err != nil {

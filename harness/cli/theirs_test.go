@@ -7,15 +7,19 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -26,10 +30,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -135,15 +137,22 @@ type shop struct {
 	audited int64
 }
 
-// newShop makes one, and returns when its first version is promoted.
+// newShop makes a service and a ServiceAccount without permissions.
 func (th *theirs) newShop(t *testing.T, namespace, steps string) *shop {
+	t.Helper()
+	s := th.newService(t, namespace, steps)
+	s.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: namespace}})
+	s.login(th.admin.Host)
+	return s
+}
+
+// newService makes a service, and returns when its first version is promoted.
+func (th *theirs) newService(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
 	s := &shop{theirs: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
 	ctx := await.Context(t)
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	s.apply(strings.ReplaceAll(shopManifest, "STEPS", steps))
-	s.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: namespace}})
-	s.login(th.admin.Host)
 	go s.startPods(ctx)
 	s.until("the first version is there", func(ro *v1alpha1.Rollout) bool {
 		return ro.Status.Phase == v1alpha1.RolloutPhaseHealthy && ro.Status.StableRS != ""
@@ -173,22 +182,34 @@ func (s *shop) outlive(age time.Duration) {
 // apply creates the objects of manifests, in the shop's namespace unless they say another.
 func (s *shop) apply(manifests string) {
 	s.t.Helper()
-	for d := yaml.NewYAMLOrJSONDecoder(strings.NewReader(manifests), 4096); ; {
-		o := &unstructured.Unstructured{}
-		if err := d.Decode(&o.Object); errors.Is(err, io.EOF) {
-			return
-		} else if err != nil {
-			s.t.Fatal(err)
-		}
-		if o.GetNamespace() == "" {
-			o.SetNamespace(s.namespace)
-		}
-		s.create(o)
+	if err := applyManifests(s.t.Context(), s.client, strings.NewReader(manifests), s.namespace); err != nil {
+		s.t.Fatal(err)
 	}
 }
 
 // login writes the service account's kubeconfig, for a server's address.
 func (s *shop) login(server string) {
+	s.t.Helper()
+	s.loginWithCA(server, s.admin.CAData)
+}
+
+// loginThroughProxy logs in through a reverse proxy that serves the cluster below a path.
+func (s *shop) loginThroughProxy(prefix string) {
+	s.t.Helper()
+	upstream, err := url.Parse(s.admin.Host)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(upstream)
+	if proxy.Transport, err = rest.TransportFor(rest.AnonymousClientConfig(s.admin)); err != nil {
+		s.t.Fatal(err)
+	}
+	server := httptest.NewTLSServer(http.StripPrefix(prefix, proxy))
+	s.t.Cleanup(func() { server.CloseClientConnections(); server.Close() })
+	s.loginWithCA(server.URL+prefix, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+}
+
+func (s *shop) loginWithCA(server string, ca []byte) {
 	s.t.Helper()
 	token := &authenticationv1.TokenRequest{}
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: s.namespace}}
@@ -196,7 +217,7 @@ func (s *shop) login(server string) {
 		s.t.Fatal(err)
 	}
 	config := api.NewConfig()
-	config.Clusters["c"] = &api.Cluster{Server: server, CertificateAuthorityData: s.admin.CAData}
+	config.Clusters["c"] = &api.Cluster{Server: server, CertificateAuthorityData: ca}
 	config.AuthInfos["u"] = &api.AuthInfo{Token: token.Status.Token}
 	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
 	config.CurrentContext = "stage"
@@ -205,22 +226,12 @@ func (s *shop) login(server string) {
 	}
 }
 
-// grant applies the Roles that a command prints, under a name of the shop's own, and binds them.
+// grant applies the RBAC objects that a command prints.
 func (s *shop) grant(args ...string) {
 	s.t.Helper()
-	c := s.here().start(append(args, "-o", "role")...)
+	c := s.here().start(append(args, "-o", "role", "--subject", "serviceaccount:"+s.namespace+":reckon")...)
 	c.exits(0)
-	name := "reckon-" + s.namespace
-	roles := strings.ReplaceAll(c.stdout.String(), "name: reckon\n", "name: "+name+"\n")
-	s.apply(roles)
-	for _, m := range regexp.MustCompile(`(?m)^  namespace: (.*)$`).FindAllStringSubmatch(roles, -1) {
-		namespace := m[1]
-		s.create(&rbacv1.RoleBinding{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace},
-			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: name},
-			Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: "reckon", Namespace: s.namespace}},
-		})
-	}
+	s.apply(c.stdout.String())
 }
 
 // here is the place of the shop's own test.
@@ -258,6 +269,14 @@ func (s *shop) spec() string {
 		s.t.Fatal(err)
 	}
 	return string(raw)
+}
+
+// expectSpec checks the Rollout's spec against an earlier result of spec.
+func (s *shop) expectSpec(want string) {
+	s.t.Helper()
+	if got := s.spec(); got != want {
+		s.t.Errorf("the spec was\n%s\nand is\n%s", want, got)
+	}
 }
 
 func (s *shop) until(what string, ok func(*v1alpha1.Rollout) bool) {

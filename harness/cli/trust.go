@@ -26,6 +26,14 @@ func (a *app) yours(f yoursFlags) trust.Place {
 	return trust.Place{Kubeconfig: f.kubeconfig, File: f.trust, Getenv: a.Getenv}
 }
 
+// openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
+func (a *app) openTrusted(ctx context.Context, f yoursFlags, w trust.Wish) (*trust.Access, error) {
+	return atOnce(ctx, func() (*trust.Access, error) {
+		access, err := a.yours(f).Open(ctx, a.Clock.Now(), w)
+		return access, barred(err)
+	})
+}
+
 // barred gives an error on the way to a cluster of somebody's its exit code: what is not
 // trusted is refused, and a kubeconfig that cannot be read or a server that does not answer
 // is for the user to mend.
@@ -46,10 +54,12 @@ func newTrust(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust --context CONTEXT -n NAMESPACE",
 		Short: "Write down which cluster of yours may be touched, where and how far",
-		Long: `Write an entry for a cluster into a file that people look at before anything is done
-there: its address, certificate authority and the UID of its kube-system, namespaces,
-how far Reckon may go, and until when. watch, run, plan and clean refuse any other
-cluster. This command reads one namespace, kube-system, and writes nothing there.
+		Long: `Record in a trust file which namespaces of a cluster Reckon may use, at which tier, and
+until when. The cluster is identified by its address, its certificate authority and the
+UID of its namespace kube-system. watch, run, plan and clean refuse any other cluster.
+
+Run it again to change the tier or renew the entry. Only the namespaces that you name
+change. This command reads the namespace kube-system and writes nothing to the cluster.
 
 ` + exits(ExitPass, ExitUsage, ExitRefused),
 		Example: examples("reckon trust --context stage -n shop", "reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
@@ -69,6 +79,7 @@ cluster. This command reads one namespace, kube-system, and writes nothing there
 
 func (a *app) trust(ctx context.Context, f yoursFlags, c trust.Cluster) error {
 	now := a.Clock.Now().UTC()
+	c.Namespaces = slices.Compact(slices.Sorted(slices.Values(c.Namespaces)))
 	if c.Expires == "" {
 		c.Expires = now.AddDate(0, 0, trustDays).Format(time.DateOnly)
 	}
@@ -89,8 +100,14 @@ func (a *app) trust(ctx context.Context, f yoursFlags, c trust.Cluster) error {
 		return barred(err)
 	}
 	c.Context, c.Server, c.CA, c.UID = seen.Context, seen.Server, seen.CA, seen.UID
-	if err := trust.Add(f.trust, c); err != nil {
+	previous, err := trust.Add(f.trust, c)
+	if err != nil {
 		return usage(err)
+	}
+	for _, namespace := range c.Namespaces {
+		if tier, known := previous[namespace]; known && tier != c.Tier {
+			fmt.Fprintf(a.Out, "%s: the tier changes from %s to %s\n", namespace, tier, c.Tier)
+		}
 	}
 	fmt.Fprintf(a.Out, "%s now trusts %s (%s, kube-system %s) in %s, for the tier %s, until %s: look at it before you commit it\n",
 		f.trust, c.Context, c.Server, c.UID, strings.Join(c.Namespaces, ", "), c.Tier, c.Expires)

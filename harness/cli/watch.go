@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +15,11 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/staged"
 	"reckon.dev/reckon/harness/trust"
 	"reckon.dev/reckon/harness/witness"
 	"reckon.dev/reckon/scenarios/seen"
 )
-
-// roleOutput prints the rights that a command wants.
-const roleOutput = "role"
 
 type watchFlags struct {
 	yoursFlags
@@ -28,16 +27,17 @@ type watchFlags struct {
 	versions                   []string
 	limit                      time.Duration
 	all                        bool
-	controller                 string
+	rbac                       rbacFlags
 }
 
 // rights are those that a watch takes.
 func (f *watchFlags) rights() []trust.Right {
 	site := witness.Site{Namespace: f.namespace}
-	if f.all {
-		site.Controller = &witness.Controller{Namespace: f.controller}
+	if !f.all {
+		return append(staged.ReadRights(site), site.ControllerRights(f.rbac.controllerNamespace)...)
 	}
-	return site.Rights()
+	site.Controller = &witness.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
+	return staged.ReadRights(site)
 }
 
 func newWatch(a *app) *cobra.Command {
@@ -53,7 +53,8 @@ The run is an ordinary one: judge and report open it.
 With --all it is about the upgrade of Argo Rollouts itself, under all Rollouts of the
 namespace: which of them does it touch? Its own namespace has to be trusted too.
 
-Nothing is written there. -o role prints Roles with the rights that it takes.
+Nothing is written to the cluster. -o role prints the RBAC objects that watch and plan
+need. With --all they include the controller's namespace, by default argo-rollouts.
 
 ` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitRefused),
 		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -", "reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
@@ -63,7 +64,7 @@ Nothing is written there. -o role prints Roles with the rights that it takes.
 				return usage(errors.New("--namespace is missing, such as -n shop"))
 			}
 			if f.output == roleOutput {
-				return a.printRoles(f.rights())
+				return a.printRBAC(f.rbac, f.rights())
 			}
 			if f.all && len(args) == 0 {
 				return a.watchAll(cmd.Context(), f)
@@ -78,17 +79,12 @@ Nothing is written there. -o role prints Roles with the rights that it takes.
 	cmd.Flags().StringVarP(&f.namespace, "namespace", "n", "", "namespace of the Rollout")
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that runs there, "+scenario.ArgoRollouts+"=VERSION (default: as its Deployment says, in a trusted namespace)")
 	cmd.Flags().BoolVar(&f.all, "all", false, "watch all Rollouts there while their controller is replaced by another release")
-	cmd.Flags().StringVar(&f.controller, "controller-namespace", "argo-rollouts", "with --all and -o role: the namespace of Argo Rollouts")
+	f.rbac.add(cmd)
+	f.rbac.addControllerNamespace(cmd)
 	cmd.Flags().DurationVar(&f.limit, "for", 0, "end after this time, such as 30m")
 	resultsFlag(cmd, &f.results)
 	outputs(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
 	return cmd
-}
-
-func (a *app) printRoles(rights []trust.Right) error {
-	text, err := trust.Roles("reckon", rights)
-	fmt.Fprint(a.Out, text)
-	return err
 }
 
 // rolloutName takes the forms that kubectl takes.
@@ -122,27 +118,32 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 	if err != nil {
 		return witness.Site{}, "", usage(err)
 	}
-	access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: f.context, Namespace: namespace, Tier: tier})
+	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Namespace: namespace, Tier: tier})
 	if err != nil {
-		return witness.Site{}, "", barred(err)
+		return witness.Site{}, "", err
 	}
 	site := witness.Site{Access: access, Namespace: namespace, Clock: a.Clock}
-	if version == "" {
-		site.Controller, err = site.Find(ctx)
-		if err != nil {
-			return site, "", usage(fmt.Errorf("%w, or name it, such as --version %s=v1.9.2", err, scenario.ArgoRollouts))
-		}
-		version, site.Controller = site.Controller.Version, nil
+	if version != "" {
+		return site, version, nil
 	}
-	return site, version, nil
+	controller, err := site.Find(ctx)
+	switch {
+	case err == nil:
+		a.newStatus().line("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
+		return site, controller.Version, nil
+	case errors.Is(err, witness.ErrNoVersion) && site.LocalVersion() != "":
+		return site, site.LocalVersion(), nil
+	}
+	return site, "", usage(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
 }
 
 // watchAll judges an upgrade of the controller.
 func (a *app) watchAll(ctx context.Context, f watchFlags) error {
-	site, _, err := a.site(ctx, f.yoursFlags, f.namespace, trust.Watch, []string{scenario.ArgoRollouts + "=v0.0.0"})
+	access, err := a.openTrusted(ctx, f.yoursFlags, trust.Wish{Context: f.context, Namespace: f.namespace, Tier: trust.Watch})
 	if err != nil {
 		return err
 	}
+	site := witness.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
 	if site.Controller, err = site.Find(ctx); err != nil {
 		return usage(err)
 	}

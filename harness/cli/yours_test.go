@@ -5,13 +5,12 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -22,7 +21,6 @@ import (
 	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/staged"
 	"reckon.dev/reckon/harness/tier"
-	"reckon.dev/reckon/harness/trust"
 )
 
 // laneA is the steps of the service that staged-rollback is about.
@@ -31,17 +29,13 @@ const laneA = "[{setWeight: 5}, {pause: {duration: 5s}}, {setWeight: 100}]"
 // waiting has a pause that only somebody ends, so that each move of the drill writes something.
 const waiting = "[{setWeight: 5}, {pause: {}}, {setWeight: 100}]"
 
-const runs = "argo-rollouts=v1.8.2"
-
 func TestAClusterOfSomebodys(t *testing.T) {
 	tier.Long.Need(t)
 	th := newTheirs(t, "v1.8.2")
 	t.Run("shops", func(t *testing.T) {
-		t.Run("a drill from start to end", func(t *testing.T) { t.Parallel(); staysInItsPlan(t, th) })
-		t.Run("somebody rolls back", func(t *testing.T) { t.Parallel(); isWatched(t, th) })
+		t.Run("the guide", func(t *testing.T) { t.Parallel(); followsTheGuide(t, th) })
 		t.Run("refusals", func(t *testing.T) { t.Parallel(); refusals(t, th) })
-		t.Run("the lever", func(t *testing.T) { t.Parallel(); lever(t, th) })
-		t.Run("steps of others", func(t *testing.T) { t.Parallel(); others(t, th) })
+		t.Run("interference", func(t *testing.T) { t.Parallel(); interference(t, th) })
 		steps, cuts := []int{3, 4}, []int{3}
 		if tier.Wide.Wanted() {
 			steps = []int{1, 2, 3, 4, 5, 6, 7, 8}
@@ -58,13 +52,13 @@ func TestAClusterOfSomebodys(t *testing.T) {
 
 // drill are the arguments that plan and run share.
 func (s *shop) drill(name string) []string {
-	return []string{name, "--rollout", s.namespace + "/checkout", "--version", runs}
+	return []string{name, "--rollout", s.namespace + "/checkout"}
 }
 
 // planned shows a drill's plan.
-func (s *shop) planned(name string) (p staged.Plan, hash string) {
+func (s *shop) planned(name string, flags ...string) (p staged.Plan, hash string) {
 	s.t.Helper()
-	c := s.start(append([]string{"plan", "-o", "json"}, s.drill(name)...)...)
+	c := s.start(slices.Concat([]string{"plan", "-o", "json"}, s.drill(name), flags)...)
 	c.exits(0)
 	var out struct {
 		staged.Plan
@@ -76,9 +70,9 @@ func (s *shop) planned(name string) (p staged.Plan, hash string) {
 	return out.Plan, out.Hash
 }
 
-func (s *shop) play(name, hash string) *command {
+func (s *shop) play(name, hash string, flags ...string) *command {
 	s.t.Helper()
-	return s.start(append([]string{"run", "--results", s.t.TempDir(), "-o", "json", "--plan", hash}, s.drill(name)...)...)
+	return s.start(slices.Concat([]string{"run", "--results", s.t.TempDir(), "-o", "json", "--plan", hash}, s.drill(name), flags)...)
 }
 
 // trusted grants what a command prints, and trusts the cluster for it.
@@ -90,15 +84,11 @@ func (s *shop) trusted(tier string, command ...string) {
 
 // verdict is what of a run matters here.
 type verdict struct {
-	Runs []struct {
+	ExitCode int
+	Runs     []struct {
 		Outcome string
+		Stopped bool
 		Claims  []struct{ ID, Observed, Status string }
-		Guards  []struct {
-			ID     string
-			Status string
-			Worst  float64
-		}
-		Notes []string
 	}
 }
 
@@ -111,74 +101,6 @@ func verdictOf(t *testing.T, c *command) verdict {
 	return v
 }
 
-func staysInItsPlan(t *testing.T, th *theirs) {
-	s := th.newShop(t, "lane-a", laneA)
-	s.trusted("template", "plan", "staged-rollback", "--rollout", "lane-a/checkout")
-	before := s.spec()
-	p, hash := s.planned("staged-rollback")
-	c := s.play("staged-rollback", hash)
-	c.exits(0)
-	v := verdictOf(t, c).Runs[0]
-	if v.Outcome != "pass" {
-		t.Errorf("%s", c.stdout.String())
-	}
-	var weights []string // while pods are missing: of the roll-backs, the first and the last
-	for _, claim := range v.Claims {
-		if strings.HasPrefix(claim.ID, "exposure") {
-			weights = append(weights, claim.Observed)
-		}
-	}
-	if !slices.Contains(weights, "100") || len(weights) == 0 || weights[len(weights)-1] != "5" {
-		t.Errorf("weights while pods were missing: %v", weights)
-	}
-	if after := s.spec(); after != before {
-		t.Errorf("the spec was\n%s\nand is\n%s", before, after)
-	}
-	writes := s.writes()
-	for _, w := range writes {
-		if !slices.ContainsFunc(p.Writes, func(planned trust.Write) bool { return planned.String() == w }) {
-			t.Errorf("%s is not part of the plan", w)
-		}
-	}
-	if len(writes) < 6 {
-		t.Errorf("the audit log has %d writes only: %v", len(writes), writes)
-	}
-	if left, err := os.ReadDir(s.cache + "/staged"); err == nil && len(left) > 0 {
-		c := s.start("clean")
-		if c.exits(0); !strings.Contains(c.stdout.String(), "no drill left anything") {
-			t.Error(c.stdout.String())
-		}
-	}
-}
-
-func isWatched(t *testing.T, th *theirs) {
-	s := th.newShop(t, "watched", laneA)
-	s.trusted("watch", "watch", "-n", "watched")
-	first := s.rollout().Spec.Template
-	s.outlive(time.Second) // births have whole seconds, and a version of the same one is no older version
-	s.edit("kubectl-edit", func(ro *v1alpha1.Rollout) { ro.Spec.Template.Spec.Containers[0].Image = "shop/checkout:2" })
-	stable := s.rollout().Status.StableRS
-	s.until("the second version is promoted", func(ro *v1alpha1.Rollout) bool {
-		return ro.Status.StableRS != stable && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy && ro.Status.Replicas == 2
-	})
-	c := s.start("watch", "-n", "watched", "rollout/checkout", "--version", runs, "--results", t.TempDir(), "-o", "json")
-	c.await("watching watched/checkout")
-	s.edit("kubectl-rollout", func(ro *v1alpha1.Rollout) { ro.Spec.Template = first })
-	c.await("roll back")
-	c.exits(0)
-	v := verdictOf(t, c).Runs[0]
-	i := slices.IndexFunc(v.Claims, func(c struct{ ID, Observed, Status string }) bool { return c.ID == "exposure" })
-	if v.Outcome != "pass" || i < 0 || v.Claims[i].Observed != "100" {
-		t.Errorf("%s", c.stdout.String())
-	}
-	if !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.HasPrefix(n, "not asked: ") }) {
-		t.Errorf("nothing says what was not asked: %q", v.Notes)
-	}
-	if writes := s.writes(); len(writes) > 0 {
-		t.Errorf("a watch wrote %v", writes)
-	}
-}
-
 func refusals(t *testing.T, th *theirs) {
 	s := th.newShop(t, "refused", waiting)
 	refused := func(want string, args ...string) {
@@ -189,7 +111,7 @@ func refusals(t *testing.T, th *theirs) {
 		}
 	}
 	drill := append([]string{"plan"}, s.drill("staged-rollback")...)
-	refused("for want of the right to get the namespace kube-system", "trust", "-n", "refused")
+	refused("may not get the namespace kube-system", "trust", "-n", "refused")
 	s.trusted("template", "watch", "-n", "refused")
 	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planned("staged-rollback"); return hash }()}, s.drill("staged-rollback")...)...)
 	refused("the namespace other is not among those", "watch", "-n", "other", "rollout/checkout")
@@ -206,59 +128,27 @@ func refusals(t *testing.T, th *theirs) {
 	refused(`write script[0] as "update by git"`, drill...)
 }
 
-func lever(t *testing.T, th *theirs) {
-	s := th.newShop(t, "lever", waiting)
-	file := s.t.TempDir() + "/drill.yaml"
-	writeFile(t, file, "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: long}\nspec:\n  scenarios:\n  - {name: rollout, params: {script: [update, wait 1h, promote full]}}\n")
-	s.trusted("template", "plan", file, "--rollout", "lever/checkout")
-	before := s.spec()
-	_, hash := s.planned(file)
-	c := s.play(file, hash)
-	c.await("wait 1h")
-	pulled := time.Now()
-	s.edit("kubectl-annotate", func(ro *v1alpha1.Rollout) { ro.Annotations = map[string]string{staged.Lever: "a demo"} })
-	c.await("ended: the annotation " + staged.Lever + " was set: a demo")
-	t.Logf("the drill ended %s after the lever was pulled", time.Since(pulled).Round(time.Millisecond))
-	c.exits(5)
-	if after := s.spec(); after != before {
-		t.Errorf("the spec was\n%s\nand is\n%s", before, after)
-	}
-	again := s.start(append([]string{"plan"}, s.drill(file)...)...)
-	if again.exits(6); !strings.Contains(again.errors(), staged.Lever) {
-		t.Error(again.errors())
-	}
-}
-
-// others: a step that somebody else makes is waited for, and one that nobody announced makes
-// the run invalid.
-func others(t *testing.T, th *theirs) {
+// interference checks that a change by another client makes a run invalid. It runs behind a proxy
+// whose path contains "/api/", on a Rollout that Argo CD manages.
+func interference(t *testing.T, th *theirs) {
 	s := th.newShop(t, "git", waiting)
+	s.loginThroughProxy("/api/endpoints/1/kubernetes")
 	file := s.t.TempDir() + "/drill.yaml"
-	writeFile(t, file, "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: by-git}\nspec:\n  scenarios:\n  - {name: rollout, params: {script: [update by git, promote full]}}\n")
-	s.trusted("status", "plan", file, "--rollout", "git/checkout")
-	image := func(tag string) func(*v1alpha1.Rollout) {
-		return func(ro *v1alpha1.Rollout) { ro.Spec.Template.Spec.Containers[0].Image = "shop/checkout:" + tag }
-	}
-	_, hash := s.planned(file)
-	c := s.play(file, hash)
-	c.await("waiting for it")
-	s.edit("argocd-controller", image("2"))
-	c.await("it came: update")
-	c.exits(0)
-	if v := verdictOf(t, c).Runs[0]; v.Outcome != "pass" {
-		t.Error(c.stdout.String())
-	}
-	s.until("it is at rest", func(ro *v1alpha1.Rollout) bool {
-		return ro.Status.Phase == v1alpha1.RolloutPhaseHealthy && ro.Status.Replicas == 2
-	})
-	_, hash = s.planned(file)
-	c = s.play(file, hash)
-	c.await("waiting for it")
+	writeFile(t, file, "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: drift}\nspec:\n  scenarios:\n  - {name: rollout, params: {script: [update, promote by you]}}\n")
+	s.trusted("template", "plan", file, "--rollout", "git/checkout")
+	s.edit("argocd-controller", func(ro *v1alpha1.Rollout) { ro.Labels = map[string]string{"team": "shop"} })
+	template := s.rollout().Spec.Template
+	_, hash := s.planned(file, "--allow-drift")
+	c := s.play(file, hash, "--allow-drift")
+	c.await("waiting for you to promote")
 	s.edit("kubectl-scale", func(ro *v1alpha1.Rollout) { ro.Spec.Replicas = new(int32(3)) })
 	c.await("by kubectl-scale")
 	c.exits(4)
-	if v := verdictOf(t, c).Runs[0]; v.Outcome != "invalid" {
+	if v := verdictOf(t, c); v.Runs[0].Outcome != "invalid" || v.Runs[0].Stopped || v.ExitCode != 4 {
 		t.Error(c.stdout.String())
+	}
+	if !strings.Contains(c.errors(), "Another client changed spec.replicas,") || !reflect.DeepEqual(s.rollout().Spec.Template, template) {
+		t.Errorf("%s\n%s", c.errors(), s.spec())
 	}
 }
 
@@ -290,12 +180,12 @@ func killed(t *testing.T, th *theirs, after int) {
 	clean := s.start("clean")
 	clean.exits(0)
 	if after == 4 {
-		if !strings.Contains(clean.stdout.String(), "spec.strategy.canary.steps stays: somebody has changed it since") || !strings.Contains(s.spec(), theirsNow) {
+		if !strings.Contains(clean.stdout.String(), "Another client changed spec.strategy.canary.steps,") || !strings.Contains(s.spec(), theirsNow) {
 			t.Errorf("%s\n%s", clean.stdout.String(), s.spec())
 		}
 		return
 	}
-	if got := s.spec(); got != want {
+	if got := s.spec(); got != want || !strings.Contains(clean.stdout.String(), "has its original value") {
 		t.Errorf("the spec was\n%s\nand is\n%s\n%s", want, got, clean.stdout.String())
 	}
 	if ro := s.rollout(); ro.Status.StableRS != found || ro.Status.CurrentPodHash != found {
@@ -346,9 +236,7 @@ func wireCut(t *testing.T, th *theirs, after int) {
 	}
 	w.set(false)
 	s.start("clean").exits(0)
-	if after := s.spec(); after != before {
-		t.Errorf("the spec was\n%s\nand is\n%s", before, after)
-	}
+	s.expectSpec(before)
 }
 
 // another is a Rollout without a mesh, beside that of the shop.

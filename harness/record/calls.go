@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/recording"
 )
@@ -22,12 +24,13 @@ const maxCallBody = 64 << 10
 // are not JSON, or are longer than 64 KiB, are replaced by a note of their
 // size. Reads are not recorded.
 func (r *Recorder) RecordCalls(base http.RoundTripper) http.RoundTripper {
-	return &callRecorder{r: r, base: base}
+	return &callRecorder{r: r, base: base, prefix: ServerPath(r.cfg.REST)}
 }
 
 type callRecorder struct {
-	r    *Recorder
-	base http.RoundTripper
+	r      *Recorder
+	base   http.RoundTripper
+	prefix string
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -45,7 +48,7 @@ func (c *callRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err == nil && resp.StatusCode != http.StatusSwitchingProtocols {
 		answer, err = readResponse(resp)
 	}
-	call := describe(req, body)
+	call := describe(req, c.prefix, body)
 	call.DurationNS = int64(c.r.now() - begin)
 	call.answer(resp, answer, err)
 	c.r.Call(call.Call)
@@ -91,19 +94,32 @@ func readResponse(resp *http.Response) ([]byte, error) {
 // call is a call in the making.
 type call struct{ recording.Call }
 
-func describe(req *http.Request, body []byte) call {
+func describe(req *http.Request, prefix string, body []byte) call {
 	c := call{recording.Call{Body: callBody(body)}}
-	c.Verb, c.Resource, c.Name = Asked(req)
-	if parsePath(req.URL.Path).name == "" && len(body) > 0 {
+	c.Verb, c.Resource, c.Name = Asked(req, prefix)
+	if parsePath(strings.TrimPrefix(req.URL.Path, prefix)).name == "" && len(body) > 0 {
 		c.Name = strings.TrimPrefix(c.Name+nameIn(body), "/")
 	}
 	return c
 }
 
+// ServerPath returns the path in a server's address, without a trailing slash. Proxies such as
+// Rancher and Portainer serve a cluster below a path, which may itself contain "/api/".
+func ServerPath(config *rest.Config) string {
+	if config == nil {
+		return ""
+	}
+	address, _, err := rest.DefaultServerUrlFor(config)
+	if err != nil { // no client can be built from such an address
+		return ""
+	}
+	return strings.TrimSuffix(path.Join("/", address.Path), "/")
+}
+
 // Asked is what a request writes, as a recording has it: the verb, plural.group[/subresource],
-// and namespace/name, whose name is missing where the body has it.
-func Asked(req *http.Request) (verb, resource, name string) {
-	target := parsePath(req.URL.Path)
+// and namespace/name, whose name is missing where the body has it. Prefix is the ServerPath.
+func Asked(req *http.Request, prefix string) (verb, resource, name string) {
+	target := parsePath(strings.TrimPrefix(req.URL.Path, prefix))
 	switch req.Method {
 	case http.MethodPost:
 		verb = "create"

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/client-go/rest"
+
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -87,12 +89,27 @@ func TestPathsNameWhatTheyWrite(t *testing.T) {
 	}
 }
 
+func TestThePathOfTheServerIsNotTakenForAResource(t *testing.T) {
+	for _, prefix := range []string{"", "/", "/k8s/clusters/c", "/api/endpoints/1/kubernetes", "/apis/a/b/c/"} {
+		server := "https://proxy" + prefix
+		address := strings.TrimSuffix(server, "/") + "/apis/apps/v1/namespaces/n/deployments/d"
+		req, err := http.NewRequest("PATCH", address, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := describe(req, ServerPath(&rest.Config{Host: server}), nil)
+		if c.Resource != "deployments.apps" || c.Name != "n/d" {
+			t.Errorf("%s: %+v", server, c)
+		}
+	}
+}
+
 func TestAGeneratedNameIsThatOfTheAnswer(t *testing.T) {
 	req, err := http.NewRequest("POST", "http://x/api/v1/namespaces/n/pods", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := describe(req, []byte(`{"metadata":{"generateName":"p-"}}`))
+	c := describe(req, "", []byte(`{"metadata":{"generateName":"p-"}}`))
 	c.answer(&http.Response{StatusCode: 201}, fmt.Appendf(nil, `{"metadata":%s}`, metadata("p-x1", 7)), nil)
 	if c.Name != "n/p-x1" || c.RV != 7 {
 		t.Errorf("%+v", c)

@@ -1,6 +1,7 @@
 package staged
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -34,39 +35,63 @@ func (d *Drill) fits(o *unstructured.Unstructured, now *seen.Standing) error {
 		case r.field == nil:
 		case refers && slices.Equal(r.field, templateField):
 			return trust.Refuse("%s has its template from another object, which a drill does not touch: write script[%d] as %q", name, i, m.String()+" by you")
-		case holder(o) != "":
-			return trust.Refuse("%s is held by %s, which would undo %q within seconds: write script[%d] as %q, and it is waited for", name, holder(o), m, i, m.String()+" by git")
+		case gitOpsOwner(o) != nil && !d.AllowDrift:
+			tool := gitOpsOwner(o)
+			return trust.Refuse("%s is managed by %s, and %q would make it differ from Git. %s. "+
+				"Use the drill staged-rollback-gitops, or write script[%d] as %q and commit the change yourself. "+
+				"If no sync will run during the drill, pass --allow-drift", name, tool, m, tool.reverts, i, m.String()+" by git")
 		}
 	}
 	return nil
 }
 
-// gitOps are the marks that tools leave on what they hold: Argo CD's tracking (docs
-// user-guide/resource_tracking), Flux' labels, and the names under which they write.
-var (
-	gitOpsMarks = map[string]string{
-		"argocd.argoproj.io/tracking-id": "Argo CD", "kustomize.toolkit.fluxcd.io/name": "Flux", "helm.toolkit.fluxcd.io/name": "Flux",
-	}
-	gitOpsWriters = map[string]string{
-		"argocd-controller": "Argo CD", "argocd-application-controller": "Argo CD", "kustomize-controller": "Flux", "helm-controller": "Flux",
-	}
-)
+// A gitOpsTool keeps objects in sync with Git.
+type gitOpsTool struct {
+	name string
+	// marker is the label or annotation that the tool puts on its objects.
+	marker string
+	// managers are the tool's field managers.
+	managers []string
+	// reverts states when the tool undoes a change that is not in Git.
+	reverts string
+}
 
-// holder is the tool that keeps a Rollout as Git has it, "" if none does.
-func holder(o *unstructured.Unstructured) string {
-	for _, marks := range []map[string]string{o.GetAnnotations(), o.GetLabels()} {
-		for mark, tool := range gitOpsMarks {
-			if marks[mark] != "" {
-				return fmt.Sprintf("%s (%s: %s)", tool, mark, marks[mark])
+var gitOpsTools = []gitOpsTool{
+	{
+		"Argo CD", "argocd.argoproj.io/tracking-id", []string{"argocd-controller", "argocd-application-controller"},
+		"Argo CD reverts that within seconds if selfHeal is on, and otherwise at the next sync",
+	},
+	{
+		"a Flux Kustomization", "kustomize.toolkit.fluxcd.io/name", []string{"kustomize-controller"},
+		"Flux reverts that at its next reconciliation, unless the Kustomization is suspended",
+	},
+	{
+		"a Flux HelmRelease", "helm.toolkit.fluxcd.io/name", []string{"helm-controller"},
+		"Flux reverts that at its next reconciliation if drift detection is on, and otherwise at the next upgrade",
+	},
+}
+
+// A gitOpsMatch is the tool that manages an object, with the evidence for it.
+type gitOpsMatch struct {
+	gitOpsTool
+	evidence string
+}
+
+func (m *gitOpsMatch) String() string { return m.name + " (" + m.evidence + ")" }
+
+// gitOpsOwner returns the tool that manages o, or nil if none does.
+func gitOpsOwner(o *unstructured.Unstructured) *gitOpsMatch {
+	for _, tool := range gitOpsTools {
+		if value := cmp.Or(o.GetAnnotations()[tool.marker], o.GetLabels()[tool.marker]); value != "" {
+			return &gitOpsMatch{tool, tool.marker + ": " + value}
+		}
+		for _, manager := range managers(o) {
+			if slices.Contains(tool.managers, manager) {
+				return &gitOpsMatch{tool, "field manager " + manager}
 			}
 		}
 	}
-	for _, m := range managers(o) {
-		if tool := gitOpsWriters[m]; tool != "" {
-			return fmt.Sprintf("%s (it writes as %s)", tool, m)
-		}
-	}
-	return ""
+	return nil
 }
 
 // managers are who has written to the object, but for ourselves.

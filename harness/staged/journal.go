@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/filelock"
 )
@@ -137,6 +139,14 @@ func (j *Journal) template(hash string) any {
 		panic(err) // it was JSON
 	}
 	return out
+}
+
+// fieldsOwnedBy returns the journal's fields whose current value in o has the given owner.
+func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []Field {
+	return slices.DeleteFunc(slices.Clone(j.Fields), func(f Field) bool {
+		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)
+		return f.whose(now) != who
+	})
 }
 
 // whose says whether a field has the value that was found, one of ours, or another.

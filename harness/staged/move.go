@@ -59,6 +59,39 @@ func reachOf(m rollout.Move) (reach, error) {
 	return reach{}, fmt.Errorf("%s: no move for a cluster of somebody's", m)
 }
 
+// changesSpec reports whether Reckon itself changes the Rollout's spec in s.
+func changesSpec(s rollout.Script) bool {
+	return slices.ContainsFunc(s, func(m rollout.Move) bool {
+		r, _ := reachOf(m) // checked by Tier
+		return r.field != nil
+	})
+}
+
+// skippedWhenIdle reports whether m is left out when no update is in progress, because
+// `kubectl argo rollouts` would send nothing either.
+func skippedWhenIdle(m rollout.Move) bool {
+	return m.Word == rollout.PromoteFull && m.By == "" && !m.AtOnce
+}
+
+// instruction describes the change that the user must make for a move "by git" or "by you".
+func instruction(m rollout.Move) string {
+	var change string
+	switch {
+	case m.Word == rollout.Update:
+		change = "change the pod template, for example by adding an annotation"
+	case m.Word == rollout.RollBack && m.Revision == 0:
+		change = "revert the last change of the pod template"
+	case m.Word == rollout.DropWeight:
+		change = "remove the last setWeight from the steps"
+	default:
+		change = rollout.Move{Word: m.Word, Revision: m.Revision, Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
+	}
+	if m.By == "git" {
+		change += ", then commit and sync"
+	}
+	return change
+}
+
 // ErrNoSteps: there is no step that a move could change.
 var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
 

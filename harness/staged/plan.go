@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,6 +33,8 @@ type Drill struct {
 	Script rollout.Script
 	// Journals is the directory that says what was changed.
 	Journals string
+	// AllowDrift permits changing the spec of a Rollout that Argo CD or Flux manages.
+	AllowDrift bool
 }
 
 // A Plan is all that a drill does, and what comes of it by the model.
@@ -62,11 +65,37 @@ type Plan struct {
 // A Step is a move with what it leaves if nothing follows on it.
 type Step struct {
 	Move string `json:"move"`
+	// Until is the canary weight, in percent, at which the next step starts.
+	Until *int `json:"until,omitempty"`
+	// Seconds is the predicted duration, without pod start-up, analyses and waiting for the user.
+	Seconds int `json:"seconds"`
+	// Skipped reports that the step is predicted to have nothing to act on.
+	Skipped bool `json:"skipped,omitempty"`
 	// Writes is the field that it changes, "status" for a command; "" where somebody else makes it.
 	Writes string `json:"writes,omitempty"`
 	By     string `json:"by"`
 	// Left is where the Rollout comes to rest if Reckon dies then.
 	Left Rest `json:"left"`
+}
+
+// Title returns the step's name in both the plan and the run. Index counts from 0.
+func (s Step) Title(index int) string {
+	title := fmt.Sprintf("%d: %s", index+1, s.Move)
+	if s.Until != nil {
+		title += fmt.Sprintf(" until %d", *s.Until)
+	}
+	return title
+}
+
+// Duration returns the step's predicted duration.
+func (s Step) Duration() time.Duration { return time.Duration(s.Seconds) * time.Second }
+
+// Duration returns the predicted duration of all steps.
+func (p *Plan) Duration() (total time.Duration) {
+	for _, s := range p.Moves {
+		total += s.Duration()
+	}
+	return total
 }
 
 // A Rest is how a Rollout lies still. Versions are hashes of templates; one that is not made
@@ -94,8 +123,16 @@ type At struct {
 	Value    float64 `json:"value"`
 }
 
-// Hash is that of all that the plan says.
-func (p *Plan) Hash() string { return digest(p) }
+// Hash returns a digest of the plan. It excludes durations, which change as the scale-down delays
+// of earlier updates run out.
+func (p *Plan) Hash() string {
+	timeless := *p
+	timeless.Moves = slices.Clone(p.Moves)
+	for i := range timeless.Moves {
+		timeless.Moves[i].Seconds = 0
+	}
+	return digest(timeless)
+}
 
 func digest(v any) string {
 	raw, err := json.Marshal(v)
@@ -124,9 +161,14 @@ func Tier(s rollout.Script) (trust.Tier, error) {
 	return out, nil
 }
 
+// ReadRights returns the permissions to watch a site and to plan drills there.
+func ReadRights(site witness.Site) []trust.Right {
+	return append(site.Rights(), trust.Right{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
+}
+
 // Rights are those that a script takes, with what Reckon reads.
 func Rights(namespace, name string, s rollout.Script) []trust.Right {
-	out := append(witness.Site{Namespace: namespace}.Rights(), trust.Right{Namespace: namespace, Resource: autoscalers, Verbs: []string{"list"}})
+	out := ReadRights(witness.Site{Namespace: namespace})
 	for _, w := range writesOf(namespace, name, s) {
 		out = append(out, trust.Right{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb}, Names: []string{name}})
 	}
@@ -152,7 +194,7 @@ func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := d.target(ctx, tape)
+	t, err := d.target(tape, nil)
 	if err != nil {
 		return nil, errors.Join(err, tape.Close(ctx))
 	}
@@ -160,14 +202,14 @@ func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
 	return p, errors.Join(err, tape.Close(ctx))
 }
 
-// target begins to follow the Rollout.
-func (d *Drill) target(ctx context.Context, tape *witness.Tape) (*target, error) {
+// target starts following the Rollout, with a client that can make only the given writes.
+func (d *Drill) target(tape *witness.Tape, writes []trust.Write) (*target, error) {
 	if err := d.There(tape, d.Name); err != nil {
 		return nil, err
 	}
 	t := &target{Run: d.Run, name: d.Name, tape: tape, wrote: &versions{}, live: tape.Follow(d.Namespace, d.Name)}
 	var err error
-	t.client, err = newClient(d.Site, tape, t.wrote, writesOf(d.Namespace, d.Name, d.Script))
+	t.client, err = newClient(d.Site, tape, t.wrote, writes)
 	return t, err
 }
 
@@ -207,23 +249,32 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *seen.Standing, err
 	out.Moves = d.steps(params)
 	sizes := []At{{Replicas: params.Replicas, Why: "now"}}
 	if most > params.Replicas {
-		sizes = append(sizes, At{Replicas: most, Why: "the most of HorizontalPodAutoscaler " + scaler})
+		sizes = append(sizes, At{Replicas: most, Why: "maxReplicas of HorizontalPodAutoscaler " + scaler})
 	}
 	if d.Production > 0 {
-		sizes = append(sizes, At{Replicas: d.Production, Why: "in production"})
+		sizes = append(sizes, At{Replicas: d.Production, Why: "the parameter productionReplicas"})
 	}
 	if out.Worst, err = d.worst(params, sizes); err != nil {
 		return nil, nil, err
 	}
 	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), doubts(params)...)
+	if tool := gitOpsOwner(o); tool != nil && changesSpec(d.Script) {
+		out.Notes = append(out.Notes, fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
+			"That would end the drill as invalid", tool, tool.reverts))
+	}
 	return out, now, nil
 }
 
 // steps are the moves with what they leave.
 func (d *Drill) steps(p *rollout.Params) []Step {
 	var out []Step
-	for _, left := range p.Lefts(d.Version, d.Guards) {
-		s := Step{Move: left.Move.String(), By: left.Move.By, Left: rest(p, left)}
+	legs, timings := p.Script.Legs(), p.Timings(d.Version)
+	for i, left := range p.Lefts(d.Version, d.Guards) {
+		s := Step{Move: left.Move.String(), Until: legs[i].Until, By: left.Move.By, Left: rest(p, left)}
+		s.Skipped = timings[i].Idle && skippedWhenIdle(left.Move)
+		if !s.Skipped {
+			s.Seconds = timings[i].Seconds + int(still.Round(time.Second).Seconds())
+		}
 		if r, _ := reachOf(left.Move); r.field != nil {
 			s.Writes = strings.Join(r.field, ".")
 		} else if r.resource != "" {

@@ -107,7 +107,7 @@ func (s *apiServer) site(t *testing.T) witness.Site {
 		t.Fatal(err)
 	}
 	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Template, "2027-01-31"
-	if err := trust.Add(place.File, c); err != nil {
+	if _, err := trust.Add(place.File, c); err != nil {
 		t.Fatal(err)
 	}
 	access, err := place.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Template})

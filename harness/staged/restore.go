@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -23,70 +24,114 @@ import (
 // backLimit bounds the way back: what is not done by then, clean does.
 const backLimit = 15 * time.Minute
 
-// restore puts back what the drill changed, and returns when the Rollout is at rest. What
-// somebody else has changed since stays as it is. The error is a LeftError.
-func (d *Drill) restore(ctx context.Context, t *target) error {
+// restoreProgress is the interval of progress lines while a restore waits for the controller.
+const restoreProgress = 10 * time.Second
+
+// restore undoes the drill's changes, waits for steady state, and describes the Rollout as it then
+// reads it from the server. It keeps later changes by other clients. The error is a LeftError.
+func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, backLimit, fmt.Errorf("it did not come to rest within %s", backLimit))
 	defer cancel()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	go d.pulse(ctx, fail)
-	err := d.back(ctx, t)
+	final, err := d.back(ctx, t)
 	if err == nil {
 		err = t.journal.end()
 	}
 	if err == nil {
-		return nil
+		return describeRestore(t.journal, t.original, final), nil
 	}
-	return &cluster.LeftError{
+	return "", &cluster.LeftError{
 		What: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name), Remedy: cluster.Clean + " --context " + d.Access.Context, Err: cause(ctx, err),
 	}
 }
 
-// back goes the way out that the model gives for the moment, one move after the other.
-func (d *Drill) back(ctx context.Context, t *target) error {
-	told := map[string]bool{}
+// back restores one field at a time, in the order that the model finds safest, and returns the
+// Rollout's final state.
+func (d *Drill) back(ctx context.Context, t *target) (*unstructured.Unstructured, error) {
+	readOnly := len(writesOf(d.Namespace, d.Name, d.Script)) == 0
 	for range mostSteps {
 		o, err := t.get(ctx)
-		if err != nil {
-			return err
-		}
-		if string(o.GetUID()) != t.journal.UID {
-			d.Say("%s/%s was made anew since: nothing is put back", d.Namespace, d.Name)
-			return nil
-		}
-		var todo []Field
-		for _, f := range t.journal.Fields {
-			now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)
-			switch f.whose(now) {
-			case ours:
-				todo = append(todo, f)
-			case theirs:
-				if at := strings.Join(f.Path, "."); !told[at] {
-					told[at] = true
-					d.Say("%s stays: somebody has changed it since", at)
-				}
-			}
+		if err != nil || readOnly || string(o.GetUID()) != t.journal.UID {
+			return o, err
 		}
 		now, _, err := t.standing()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		next := wayOut(now, d, t.journal, todo)
+		next := wayOut(now, d, t.journal, t.journal.fieldsOwnedBy(ours, o))
 		if next == nil {
-			return nil
+			return o, nil
 		}
-		d.Say("putting back: %s", next.move)
+		d.Say("restoring: %s", next.move)
 		if err := next.make(ctx, t); err != nil {
-			return err
+			return nil, err
 		}
-		if err := t.follow(ctx, func(now *seen.Standing, _ *seen.Reader, calm time.Duration) (bool, error) {
-			return next.hurried || t.settled(now, calm, nil), nil
+		reported := d.Clock.Now()
+		if err := t.follow(ctx, func(now *seen.Standing, _ *seen.Reader, steady time.Duration) (bool, error) {
+			if d.Clock.Since(reported) >= restoreProgress {
+				reported = d.Clock.Now()
+				d.Say("restoring: %s", describeWait(now))
+			}
+			return next.hurried || t.settled(now, steady, nil), nil
 		}); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return errors.New("its controller does not come back to what was found")
+	return nil, errors.New("its controller does not come back to what was found")
+}
+
+// describeWait states what a Rollout that is not in steady state is waiting for.
+func describeWait(now *seen.Standing) string {
+	if now.Stable == now.Wanted {
+		return fmt.Sprintf("version %s has all traffic; waiting for the ReplicaSets to finish scaling", now.Stable)
+	}
+	return fmt.Sprintf("version %s has reached %d %% of the traffic; waiting for its pods and pauses", now.Wanted, now.Weight)
+}
+
+// describeRestore states what was restored and what still differs. Original may be nil.
+func describeRestore(j *Journal, original, final *unstructured.Unstructured) string {
+	name := j.Namespace + "/" + j.Name
+	if string(final.GetUID()) != j.UID {
+		return name + " was deleted and created again, so nothing was restored."
+	}
+	var differing []string
+	for _, f := range j.fieldsOwnedBy(theirs, final) {
+		differing = append(differing, strings.Join(f.Path, "."))
+	}
+	if original != nil {
+		differing = specDifferences(original, final)
+	}
+	var text string
+	switch {
+	case len(differing) > 0:
+		text = fmt.Sprintf("No change by Reckon is left in the spec of %s. Another client changed %s, which Reckon did not revert.", name, strings.Join(differing, " and "))
+	case original != nil:
+		text = fmt.Sprintf("Restored %s: the spec is the same as before the drill.", name)
+	default:
+		text = fmt.Sprintf("Restored %s: every field that the drill changed has its original value.", name)
+	}
+	if phase, _, _ := unstructured.NestedString(final.Object, "status", "phase"); phase != "" {
+		text += " The Rollout is " + phase + "."
+	}
+	return text
+}
+
+// specDifferences names the fields in which the specs of two Rollouts differ.
+func specDifferences(a, b *unstructured.Unstructured) []string {
+	a, b = a.DeepCopy(), b.DeepCopy()
+	var out []string
+	for _, path := range [][]string{templateField, stepsField, replicasField, {"spec"}} {
+		x, _, _ := unstructured.NestedFieldNoCopy(a.Object, path...)
+		y, _, _ := unstructured.NestedFieldNoCopy(b.Object, path...)
+		if !reflect.DeepEqual(x, y) {
+			out = append(out, strings.Join(path, "."))
+		}
+		unstructured.RemoveNestedField(a.Object, path...)
+		unstructured.RemoveNestedField(b.Object, path...)
+	}
+	return out
 }
 
 // mostSteps is more than any way out has: three fields, and a promotion behind each.
@@ -242,10 +287,14 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 	if err != nil {
 		return err
 	}
-	t, err := d.target(ctx, tape)
+	t, err := d.target(tape, writesOf(d.Namespace, d.Name, d.Script))
+	if err != nil {
+		return errors.Join(err, tape.Close(ctx))
+	}
+	t.journal = j
+	restored, err := d.restore(ctx, t)
 	if err == nil {
-		t.journal = j
-		err = d.restore(ctx, t)
+		d.Say("%s", restored)
 	}
 	return errors.Join(err, tape.Close(ctx))
 }

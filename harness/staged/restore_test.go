@@ -2,13 +2,20 @@ package staged
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/witness"
 	"reckon.dev/reckon/scenarios/moves"
+	"reckon.dev/reckon/scenarios/rollout"
 	"reckon.dev/reckon/scenarios/seen"
 )
 
@@ -75,6 +82,55 @@ func TestTheWayOutIsTheSafest(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: the way out begins with %q, expected %q", name, got, c.want)
+		}
+	}
+}
+
+// TestJournalsOfEarlierReleasesAreRestored uses the file format of the first release.
+func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const journal = `{"cluster":"k","context":"stage","namespace":"shop","name":"checkout","uid":"u","version":"v1.8.2","hash":"a",
+		"fields":[{"path":["spec","replicas"],"found":2,"wrote":[5]}]}`
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "k"), 0o700), os.WriteFile(filepath.Join(dir, "k", "shop.checkout.json"), []byte(journal), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	journals, err := Journals(dir, "k")
+	if err != nil || len(journals) != 1 {
+		t.Fatalf("%v, %v", journals, err)
+	}
+	live := func(uid string, replicas int64) *unstructured.Unstructured {
+		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": uid}, "spec": map[string]any{"replicas": replicas}}}
+	}
+	if todo := journals[0].fieldsOwnedBy(ours, live("u", 5)); len(todo) != 1 {
+		t.Errorf("fields to restore: %v", todo)
+	}
+	for want, o := range map[string]*unstructured.Unstructured{
+		"has its original value": live("u", 2), "Another client changed spec.replicas": live("u", 3), "nothing was restored": live("new", 2),
+	} {
+		if got := describeRestore(journals[0], nil, o); !strings.Contains(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
+	t.Parallel()
+	update, byGit := rollout.Move{Word: rollout.Update}, rollout.Move{Word: rollout.Update, Details: rollout.Details{By: "git"}}
+	idle := &seen.Standing{Rest: true, Params: &rollout.Params{Replicas: 2}}
+	for label, want := range map[string]string{
+		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
+		"helm.toolkit.fluxcd.io/name": "if drift detection is on",
+	} {
+		o := &unstructured.Unstructured{}
+		o.SetLabels(map[string]string{label: "shop"})
+		if err := (&Drill{Script: rollout.Script{update}}).fits(o, idle); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", label, err, want)
+		}
+		for _, d := range []*Drill{{Script: rollout.Script{update}, AllowDrift: true}, {Script: rollout.Script{byGit}}} {
+			if err := d.fits(o, idle); err != nil {
+				t.Errorf("%s: %v", label, err)
+			}
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/clientset"
 	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/record"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/trust"
 	"reckon.dev/reckon/harness/witness"
@@ -21,108 +22,157 @@ import (
 )
 
 // An EndedError says what ended a drill before its last move.
-type EndedError struct{ Why string }
+type EndedError struct {
+	Why string
+	// Deliberate reports that the user, or a guard that the user set, stopped the drill.
+	Deliberate bool
+}
 
 func (e *EndedError) Error() string { return e.Why }
 
-func ended(format string, args ...any) error { return &EndedError{fmt.Sprintf(format, args...)} }
-
-// Play makes the moves if its plan has a hash. It puts back what it changed, however it ends;
-// where that fails, the error is a LeftError.
-func (d *Drill) Play(ctx context.Context, hash string) (dir engine.RunDir, out report.Run, err error) {
-	if dir, err = d.Dir(); err != nil {
-		return "", out, err
-	}
-	defer func() {
-		if out.Verdict.Outcome == "" { // nothing was done that could be judged
-			err = errors.Join(err, os.RemoveAll(string(dir)))
-		}
-	}()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	tape, err := d.Record(ctx, witness.Raw(dir), fail)
-	if err != nil {
-		return dir, out, err
-	}
-	endErr, leftErr, begun := d.play(ctx, fail, tape, filepath.Base(string(dir)), hash)
-	if err := tape.Close(ctx); err != nil {
-		return dir, out, errors.Join(endErr, leftErr, err)
-	}
-	if !begun {
-		return dir, out, errors.Join(endErr, leftErr)
-	}
-	out, err = d.Judge(dir, tape, d.Name)
-	if errors.Is(err, seen.ErrNothing) {
-		err = nil
-	}
-	return dir, out, errors.Join(endErr, leftErr, err)
+func stopped(format string, args ...any) error {
+	return &EndedError{Why: fmt.Sprintf(format, args...), Deliberate: true}
 }
 
-// play makes the moves, and then leaves the Rollout as it was. Begun: a move was made.
-func (d *Drill) play(ctx context.Context, fail context.CancelCauseFunc, tape *witness.Tape, id, hash string) (endErr, leftErr error, begun bool) {
-	t, err := d.target(ctx, tape)
+// IsStop reports whether err includes a deliberate stop.
+func IsStop(err error) bool {
+	ended, ok := errors.AsType[*EndedError](err)
+	return ok && ended.Deliberate
+}
+
+// A Result is what Play did.
+type Result struct {
+	Dir engine.RunDir
+	// Run has no outcome if the drill ended before anything happened to the Rollout.
+	Run report.Run
+	// Restored describes the state in which the Rollout was left. It is empty if the drill did not
+	// start or the restore failed.
+	Restored string
+}
+
+// Play runs the drill if its plan has the given hash. It restores what it changed, however it
+// ends. If that fails, the error is a LeftError.
+func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
+	if out.Dir, err = d.Dir(); err != nil {
+		return out, err
+	}
+	defer func() {
+		if out.Run.Verdict.Outcome == "" { // nothing was done that could be judged
+			err = errors.Join(err, os.RemoveAll(string(out.Dir)))
+		}
+	}()
+	drillCtx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	tape, err := d.Record(drillCtx, witness.Raw(out.Dir), fail)
 	if err != nil {
-		return err, nil, false
+		return out, err
 	}
-	p, now, err := d.plan(ctx, t)
+	t, p, err := d.prepare(drillCtx, tape, filepath.Base(string(out.Dir)), hash)
 	if err != nil {
-		return err, nil, false
-	}
-	if p.Hash() != hash {
-		return trust.Refuse("the plan has the hash %s, not %s: look at `reckon plan` again", p.Hash(), hash), nil, false
-	}
-	if lacks, err := d.Access.Missing(ctx, Rights(d.Namespace, d.Name, d.Script)); err != nil || len(lacks) > 0 {
-		return errors.Join(err, d.Access.Lacks(lacks)), nil, false
-	}
-	o, err := t.get(ctx)
-	if err != nil {
-		return err, nil, false
-	}
-	t.id = id
-	t.journal = &Journal{
-		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(o.GetUID()), Version: d.Version, Hash: now.Wanted,
-	}
-	if err := t.journal.begin(d.Journals); err != nil {
-		return trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err), nil, false
+		return out, errors.Join(err, tape.Close(ctx))
 	}
 	defer t.journal.lock.Release()
-	go d.lever(ctx, fail, tape)
-	go d.pulse(ctx, fail)
-	endErr = d.moves(ctx, t)
-	if endErr != nil {
+	go d.lever(drillCtx, fail, tape)
+	go d.pulse(drillCtx, fail)
+	endErr := d.moves(drillCtx, t, p)
+	if ctx.Err() != nil && errors.Is(endErr, context.Cause(ctx)) {
+		endErr = stopped("%v", context.Cause(ctx))
+	}
+	switch {
+	case IsStop(endErr):
+		tape.Fault(recording.FaultStop, endErr.Error())
+		d.Say("stopping: %v", endErr)
+	case endErr != nil:
 		tape.Fault("drill", endErr.Error())
 		d.Say("ended: %v", endErr)
 	}
-	return endErr, d.restore(context.WithoutCancel(ctx), t), true
+	var leftErr error
+	out.Restored, leftErr = d.restore(context.WithoutCancel(ctx), t)
+	if err := tape.Close(ctx); err != nil {
+		return out, errors.Join(endErr, leftErr, err)
+	}
+	out.Run, err = d.Judge(out.Dir, tape, d.Name)
+	if errors.Is(err, seen.ErrNothing) {
+		err = nil
+	}
+	return out, errors.Join(endErr, leftErr, err)
 }
 
-// moves makes one after the other.
-func (d *Drill) moves(ctx context.Context, t *target) error {
+// prepare verifies the plan's hash and the RBAC permissions, and locks the undo journal. The caller
+// must release the lock.
+func (d *Drill) prepare(ctx context.Context, tape *witness.Tape, id, hash string) (*target, *Plan, error) {
+	t, err := d.target(tape, writesOf(d.Namespace, d.Name, d.Script))
+	if err != nil {
+		return nil, nil, err
+	}
+	p, now, err := d.plan(ctx, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	if p.Hash() != hash {
+		return nil, nil, trust.Refuse("the plan has the hash %s, not %s: look at `reckon plan` again", p.Hash(), hash)
+	}
+	missing, err := d.Access.Missing(ctx, Rights(d.Namespace, d.Name, d.Script))
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(missing) > 0 {
+		return nil, nil, d.Access.Lacks(missing)
+	}
+	if t.original, err = t.get(ctx); err != nil {
+		return nil, nil, err
+	}
+	t.id = id
+	t.journal = &Journal{
+		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Wanted,
+	}
+	if err := t.journal.begin(d.Journals); err != nil {
+		return nil, nil, trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err)
+	}
+	return t, p, nil
+}
+
+// moves runs the steps of the plan in order.
+func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
+	d.Say("running plan %s: about %s, plus pod start-up", p.Hash(), p.Duration())
 	w := &warden{drill: d, target: t}
-	for _, leg := range d.Script.Legs() {
-		if leg.Move.By != "" {
-			if err := w.others(ctx, leg); err != nil {
-				return err
-			}
-		} else {
-			d.Say("%s", leg.Title)
-			if wait := leg.Move.Wait; wait != nil {
-				if err := d.sleep(ctx, wait.Std()); err != nil {
-					return err
-				}
-			} else if err := t.make(ctx, leg.Move); err != nil {
-				return fmt.Errorf("%s: %w", leg.Title, cause(ctx, err))
-			}
+	for i, leg := range d.Script.Legs() {
+		if err := d.startStep(ctx, w, leg.Move, p.Moves[i].Title(i), p.Moves[i].Duration()); err != nil {
+			return err
 		}
 		if leg.Hurried {
 			continue
 		}
-		err := t.follow(ctx, func(now *seen.Standing, r *seen.Reader, calm time.Duration) (bool, error) {
-			return t.settled(now, calm, leg.Until), w.look(now, r)
+		err := t.follow(ctx, func(now *seen.Standing, r *seen.Reader, steady time.Duration) (bool, error) {
+			return t.settled(now, steady, leg.Until), w.look(now, r)
 		})
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// startStep announces a move and makes it, or waits until the user has made it.
+func (d *Drill) startStep(ctx context.Context, w *warden, m rollout.Move, title string, expected time.Duration) error {
+	if m.By != "" {
+		d.Say("%s: waiting for you to %s", title, instruction(m))
+		return w.others(ctx, m)
+	}
+	now, _, err := w.target.standing()
+	if err != nil {
+		return err
+	}
+	if skippedWhenIdle(m) && now.Stable == now.Wanted {
+		d.Say("%s (skipped: no update is in progress)", title)
+		return nil
+	}
+	d.Say("%s (about %s)", title, max(expected, time.Second))
+	if m.Wait != nil {
+		return d.sleep(ctx, m.Wait.Std())
+	}
+	if err := w.target.make(ctx, m); err != nil {
+		return fmt.Errorf("%s: %w", title, cause(ctx, err))
 	}
 	return nil
 }
@@ -155,11 +205,9 @@ type warden struct {
 }
 
 // others waits for a move that is not ours.
-func (w *warden) others(ctx context.Context, leg rollout.Leg) error {
-	w.drill.Say("%s: waiting for it", leg.Title)
-	wanted := leg.Move
-	wanted.By = ""
-	w.awaited, w.came = &wanted, false
+func (w *warden) others(ctx context.Context, m rollout.Move) error {
+	m.By = ""
+	w.awaited, w.came = &m, false
 	defer func() { w.awaited = nil }()
 	return w.target.follow(ctx, func(now *seen.Standing, r *seen.Reader, _ time.Duration) (bool, error) {
 		err := w.look(now, r)
@@ -181,7 +229,7 @@ func (w *warden) look(now *seen.Standing, r *seen.Reader) error {
 		case a.Move.Scale != nil && a.By == autoscalerWrites:
 			w.drill.Say("%s", a)
 		case w.awaited != nil && w.matches(a):
-			w.drill.Say("it came: %s", a)
+			w.drill.Say("observed: %s", a)
 			w.came = true
 		default:
 			return fmt.Errorf("%w: %s", errInterference, a)
@@ -195,7 +243,7 @@ func (w *warden) look(now *seen.Standing, r *seen.Reader) error {
 	}
 	for _, g := range now.Params.Now(now.Rules, w.drill.Guards) {
 		if *g.Expected > g.Limit {
-			return ended("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
+			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
 		}
 	}
 	return nil
@@ -234,7 +282,7 @@ func (d *Drill) lever(ctx context.Context, fail context.CancelCauseFunc, tape *w
 		return pulled
 	})
 	if err == nil {
-		fail(ended("the annotation %s was set: %s", Lever, why))
+		fail(stopped("the annotation %s was set: %s", Lever, why))
 	}
 }
 
@@ -246,19 +294,17 @@ const (
 
 // pulse ends the drill where the cluster cannot be reached any more.
 func (d *Drill) pulse(ctx context.Context, fail context.CancelCauseFunc) {
-	kube, err := clientset.NewForConfig(d.Access.Config())
+	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), pulse))
 	if err != nil {
 		fail(err)
 		return
 	}
 	for last := d.Clock.Now(); d.sleep(ctx, pulse) == nil; {
-		ask, cancel := context.WithTimeout(ctx, pulse)
-		_, err := kube.CoreV1().RESTClient().Get().AbsPath("/version").DoRaw(ask)
-		cancel()
+		_, err := kube.CoreV1().RESTClient().Get().AbsPath("/version").DoRaw(ctx)
 		if err == nil {
 			last = d.Clock.Now()
 		} else if d.Clock.Since(last) > lost {
-			fail(ended("%s does not answer any more: %v", d.Access.Context, err))
+			fail(&EndedError{Why: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
 			return
 		}
 	}

@@ -39,6 +39,8 @@ type target struct {
 	tape    *witness.Tape
 	live    *seen.Live
 	journal *Journal
+	// original is the Rollout before the drill. It is nil when restoring from a journal alone.
+	original *unstructured.Unstructured
 	// wrote are the versions of the Rollout that we made.
 	wrote *versions
 	// id makes templates of this drill unlike any other.

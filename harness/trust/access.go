@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
@@ -26,7 +28,12 @@ type Wish struct {
 
 // Access is a trusted cluster: only Open makes one that leads anywhere.
 type Access struct {
+	// Cluster is the entry that grants the access. Its Namespaces also include those of the
+	// cluster's other entries for the same kind of use, since every tier may read.
 	Cluster
+	// KubeSystemAnnotations are the annotations of the namespace kube-system.
+	KubeSystemAnnotations map[string]string
+
 	config *rest.Config
 }
 
@@ -53,23 +60,56 @@ func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error)
 	if err != nil {
 		return nil, err
 	}
-	uid, err := uidOf(ctx, w.Context, config)
+	system, err := getKubeSystem(ctx, w.Context, config)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(candidates, func(c Cluster) bool { return c.UID == uid })
-	if i < 0 {
+	uid := string(system.UID)
+	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.UID != uid })
+	if len(entries) == 0 {
 		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
 			w.Context, candidates[0].place, uid, candidates[0].UID)
 	}
-	c := candidates[max(i, slices.IndexFunc(candidates, func(c Cluster) bool { return c.UID == uid && c.Tier.like(w.Tier) }))]
-	switch {
-	case w.Namespace != "" && !slices.Contains(c.Namespaces, w.Namespace):
-		return nil, Refuse("the namespace %s is not among those of %s that %s trusts: %s", w.Namespace, w.Context, c.place, strings.Join(c.Namespaces, ", "))
-	case !c.Tier.allows(w.Tier):
-		return nil, Refuse("%s trusts %s for the tier %s, and this wants %s", c.place, w.Context, c.Tier, w.Tier)
+	c, err := selectEntry(entries, w)
+	if err != nil {
+		return nil, err
 	}
-	return &Access{Cluster: c, config: config}, nil
+	return &Access{Cluster: c, KubeSystemAnnotations: system.Annotations, config: config}, nil
+}
+
+// selectEntry returns the entry, among those of one cluster, that grants w.
+func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
+	remedy := Command(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
+	refuseTier := func(c Cluster) error {
+		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.place, w.Context, c.Tier, w.Tier, remedy)
+	}
+	relevant := slices.DeleteFunc(slices.Clone(entries), func(c Cluster) bool { return !c.Tier.like(w.Tier) })
+	if len(relevant) == 0 {
+		return Cluster{}, refuseTier(entries[0])
+	}
+	var namespaces []string
+	for _, c := range relevant {
+		namespaces = append(namespaces, without(c.Namespaces, namespaces)...)
+	}
+	matching := slices.DeleteFunc(slices.Clone(relevant), func(c Cluster) bool {
+		return w.Namespace != "" && !slices.Contains(c.Namespaces, w.Namespace)
+	})
+	if len(matching) == 0 {
+		return Cluster{}, Refuse("the namespace %s is not among those of %s that %s trusts: %s. To add it: %s",
+			w.Namespace, w.Context, relevant[0].place, strings.Join(namespaces, ", "), remedy)
+	}
+	// If a hand-edited file lists a namespace twice, the first entry decides.
+	c := matching[0]
+	if !c.Tier.Allows(w.Tier) {
+		return Cluster{}, refuseTier(c)
+	}
+	c.Namespaces = namespaces
+	return c, nil
+}
+
+// Command returns the command line that trusts a namespace for a tier.
+func Command(context, namespace string, tier Tier) string {
+	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 
 func (p Place) file() string {
@@ -91,32 +131,28 @@ func (f *found) among(trusted []Cluster, file string, now time.Time) ([]Cluster,
 	}
 	live := slices.DeleteFunc(slices.Clone(known), func(c Cluster) bool { return c.expired(now) })
 	if len(live) == 0 {
-		return nil, Refuse("%s trusted %s until %s: look at the entry again, and give it another day", known[0].place, f.context, known[0].Expires)
+		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].place, f.context, known[0].Expires)
 	}
 	return live, nil
 }
 
-// uidOf asks for the UID of kube-system. The right to read that one namespace is enough: a
-// server authorizes it inside the namespace.
-func uidOf(ctx context.Context, name string, config *rest.Config) (string, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, answerLimit, fmt.Errorf("no answer within %s", answerLimit))
-	defer cancel()
-	kube, err := clientset.NewForConfig(config)
+// getKubeSystem reads the namespace kube-system, whose UID identifies the cluster.
+func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*corev1.Namespace, error) {
+	kube, err := clientset.NewForConfig(WithResponseTimeout(config, answerLimit))
 	if err != nil {
-		return "", fmt.Errorf("the context %s: %w", name, err)
+		return nil, fmt.Errorf("the context %s: %w", name, err)
 	}
 	ns, err := kube.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
 	switch {
 	case apierrors.IsForbidden(err):
-		return "", Refuse("%s does not let us see which cluster it is, for want of the right to get the namespace kube-system (a Role there is enough: `reckon trust --help` has it)", name)
+		return nil, Refuse("the context %s may not get the namespace kube-system, whose UID identifies the cluster. "+
+			"`reckon watch -n NAMESPACE -o role` prints the RBAC objects to apply", name)
 	case apierrors.IsUnauthorized(err):
-		return "", Refuse("%s does not take the credentials of its context: %v", name, err)
-	case err != nil && context.Cause(ctx) != nil:
-		return "", fmt.Errorf("asking %s which cluster it is: %w", name, context.Cause(ctx))
+		return nil, Refuse("%s does not take the credentials of its context: %v", name, err)
 	case err != nil:
-		return "", fmt.Errorf("asking %s which cluster it is: %w", name, err)
+		return nil, fmt.Errorf("identifying the cluster of the context %s: %w", name, err)
 	}
-	return string(ns.UID), nil
+	return ns, nil
 }
 
 // Look says what an entry for a context would be, of which nothing is trusted yet.
@@ -129,8 +165,11 @@ func (p Place) Look(ctx context.Context, name string) (Cluster, error) {
 	if err != nil {
 		return Cluster{}, err
 	}
-	uid, err := uidOf(ctx, name, config)
-	return Cluster{Context: name, Server: f.server, CA: f.ca, UID: uid}, err
+	system, err := getKubeSystem(ctx, name, config)
+	if err != nil {
+		return Cluster{}, err
+	}
+	return Cluster{Context: name, Server: f.server, CA: f.ca, UID: string(system.UID)}, nil
 }
 
 // Write is a kind of write to an object that a plan names.
@@ -153,19 +192,21 @@ const questions = "selfsubjectaccessreviews.authorization.k8s.io"
 // Config is for clients that may read, and write no more than that.
 func (a *Access) Config(writes ...Write) *rest.Config {
 	config := rest.CopyConfig(a.config)
-	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return gate{base, writes} })
+	prefix := record.ServerPath(config)
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return gate{base, prefix, writes} })
 	return config
 }
 
 type gate struct {
 	base   http.RoundTripper
+	prefix string
 	writes []Write
 }
 
 // RoundTrip implements http.RoundTripper.
 func (g gate) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Method != http.MethodGet && req.Method != http.MethodHead {
-		verb, resource, name := record.Asked(req)
+		verb, resource, name := record.Asked(req, g.prefix)
 		if w := (Write{verb, resource, name}); (verb != "create" || resource != questions) && !slices.Contains(g.writes, w) {
 			return nil, fmt.Errorf("%w: %s", ErrNotPlanned, w)
 		}

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/yaml"
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // the auth providers of kubectl, such as oidc
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -60,7 +61,8 @@ func (p Place) find(context string) (*found, error) {
 			return nil, fmt.Errorf("--kubeconfig: %w", err)
 		}
 	}
-	loaded, err := (&clientcmd.ClientConfigLoadingRules{Precedence: files}).Load()
+	rules := &clientcmd.ClientConfigLoadingRules{Precedence: files}
+	loaded, err := rules.Load()
 	if err != nil {
 		return nil, fmt.Errorf("reading the kubeconfig: %w", err)
 	}
@@ -93,7 +95,9 @@ func (p Place) find(context string) (*found, error) {
 	if out.plugins, err = p.pluginPolicy(); err != nil {
 		return nil, err
 	}
-	out.config = clientcmd.NewNonInteractiveClientConfig(*loaded, context, &clientcmd.ConfigOverrides{}, nil)
+	// With the rules, client-go saves refreshed OIDC tokens to the kubeconfig, as kubectl does. An
+	// issuer that rotates refresh tokens would otherwise invalidate the user's login.
+	out.config = clientcmd.NewNonInteractiveClientConfig(*loaded, context, &clientcmd.ConfigOverrides{}, rules)
 	return out, nil
 }
 

@@ -2,15 +2,12 @@ package trust
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/goccy/go-yaml"
 	authorizationv1 "k8s.io/api/authorization/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"reckon.dev/reckon/harness/clientset"
@@ -44,61 +41,13 @@ func (r Right) String() string {
 	return fmt.Sprintf("%s %s%s in %s", strings.Join(r.Verbs, ", "), r.Resource, name, r.Namespace)
 }
 
-// identity is the right by which a cluster is known again. The server authorizes it inside
-// the namespace, so that a Role there is enough.
-var identity = Right{Namespace: metav1.NamespaceSystem, Resource: "namespaces", Verbs: []string{"get"}, Names: []string{metav1.NamespaceSystem}}
-
-// Roles are manifests that give the rights, and the one to see which cluster it is: one Role
-// for each namespace, all of the same name.
-func Roles(name string, rights []Right) (string, error) {
-	var out []rbacv1.Role
-	for _, r := range append(slices.Clone(rights), identity) {
-		i := slices.IndexFunc(out, func(role rbacv1.Role) bool { return role.Namespace == r.Namespace })
-		if i < 0 {
-			i = len(out)
-			out = append(out, rbacv1.Role{
-				TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "Role"},
-				ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: r.Namespace},
-			})
-		}
-		out[i].Rules = allow(out[i].Rules, r)
-	}
-	var text strings.Builder
-	for i, role := range out {
-		raw, err := json.Marshal(role)
-		if err == nil {
-			raw, err = yaml.JSONToYAML(raw)
-		}
-		if err != nil {
-			return "", err
-		}
-		if i > 0 {
-			text.WriteString("---\n")
-		}
-		text.Write(raw)
-	}
-	return text.String(), nil
-}
-
-// allow adds a right to rules, to one that has the same verbs and group if there is any.
-func allow(rules []rbacv1.PolicyRule, r Right) []rbacv1.PolicyRule {
-	group, resource := r.parts()
-	for i, rule := range rules {
-		if slices.Equal(rule.Verbs, r.Verbs) && rule.APIGroups[0] == group && slices.Equal(rule.ResourceNames, r.Names) {
-			rules[i].Resources = append(rules[i].Resources, resource)
-			return rules
-		}
-	}
-	return append(rules, rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, Verbs: r.Verbs, ResourceNames: r.Names})
-}
-
 // Lacks is the refusal for want of rights.
 func (a *Access) Lacks(rights []Right) error {
 	var out []string
 	for _, r := range rights {
 		out = append(out, r.String())
 	}
-	return Refuse("the context %s has no right to %s; -o role prints Roles to apply", a.Context, strings.Join(out, "; "))
+	return Refuse("the context %s has no right to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
 }
 
 // Missing are those of the rights that the context does not have. The server is asked, and

@@ -46,9 +46,9 @@ func Tiers() []string { return []string{string(Watch), string(Status), string(Te
 // like says whether both are about Rollouts, or both about Jobs. A cluster has an entry for either.
 func (t Tier) like(other Tier) bool { return (t == Jobs) == (other == Jobs) }
 
-// allows says whether who may go so far may go that far.
-func (t Tier) allows(wanted Tier) bool {
-	return t.like(wanted) && slices.Index(Tiers(), string(wanted)) <= slices.Index(Tiers(), string(t))
+// Allows reports whether t includes everything that the needed tier permits.
+func (t Tier) Allows(needed Tier) bool {
+	return t.like(needed) && slices.Index(Tiers(), string(needed)) <= slices.Index(Tiers(), string(t))
 }
 
 // Cluster is an entry of the file.

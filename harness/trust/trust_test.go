@@ -1,6 +1,7 @@
 package trust_test
 
 import (
+	"cmp"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -94,7 +96,7 @@ func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Place {
 	if change != nil {
 		change(&c)
 	}
-	if err := trust.Add(p.File, c); err != nil {
+	if _, err := trust.Add(p.File, c); err != nil {
 		t.Fatal(err)
 	}
 	s.mu.Lock()
@@ -128,10 +130,10 @@ func TestWhatIsNotTrustedIsRefused(t *testing.T) {
 			want: "is another cluster behind the same address than",
 		},
 		"a namespace that is not listed": {wish: wish(func(w *trust.Wish) { w.Namespace = "prod" }), want: "the namespace prod is not among those of stage", asked: true},
-		"more than the tier":             {wish: wish(func(w *trust.Wish) { w.Tier = trust.Template }), want: "trusts stage for the tier status, and this wants template", asked: true},
+		"more than the tier":             {wish: wish(func(w *trust.Wish) { w.Tier = trust.Template }), want: "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template", asked: true},
 		"no right to see which cluster it is": {
 			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusForbidden }, wish: shop, asked: true,
-			want: "for want of the right to get the namespace kube-system",
+			want: "may not get the namespace kube-system",
 		},
 		"credentials that are not taken": {
 			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusUnauthorized }, wish: shop, asked: true, want: "does not take the credentials",
@@ -256,7 +258,7 @@ func TestTheFileIsAPeoplesFile(t *testing.T) {
 	}{
 		"a comment stays":               {"# ask Kim\n" + head + entry + "# the end\n", more, ""},
 		"no line break at the end":      {strings.TrimSpace(head + entry), more, ""},
-		"there already":                 {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u"}, ":4 has the cluster already"},
+		"a new certificate authority":   {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u", CA: "sha256:cd"}, ":4 has this cluster with the certificate authority sha256:ab"},
 		"a list in one line":            {"apiVersion: reckon/v1\nkind: Trust\nclusters: []\n", more, "add this to it"},
 		"a field that there is not":     {head + strings.Replace(entry, "tier:", "teir:", 1), more, `did you mean "tier"?`},
 		"a tier that there is not":      {head + strings.Replace(entry, "watch", "wach", 1), more, `did you mean "watch"?`},
@@ -270,7 +272,7 @@ func TestTheFileIsAPeoplesFile(t *testing.T) {
 			if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			err := trust.Add(file, c.add)
+			_, err := trust.Add(file, c.add)
 			text, _ := os.ReadFile(file)
 			if c.want != "" {
 				if err == nil || !strings.Contains(err.Error(), c.want) || string(text) != c.text {
@@ -281,24 +283,112 @@ func TestTheFileIsAPeoplesFile(t *testing.T) {
 			if err != nil || !strings.HasPrefix(string(text), strings.TrimSpace(c.text)) {
 				t.Errorf("%v\n%s", err, text)
 			}
-			if err := trust.Add(file, c.add); err == nil || !strings.Contains(err.Error(), "has the cluster already") {
-				t.Errorf("added twice: %v", err)
+			_, err = trust.Add(file, c.add)
+			if again, _ := os.ReadFile(file); err != nil || strings.Count(string(again), "https://two") != 1 {
+				t.Errorf("added twice: %v\n%s", err, again)
 			}
 		})
 	}
 }
 
-func TestRolesAreOneForEachNamespace(t *testing.T) {
+func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
+	t.Parallel()
+	entry := func(namespaces string, tier trust.Tier, expires string) string {
+		return fmt.Sprintf("- context: \"stage\"\n  server: \"https://stage\"\n  ca: sha256:ab\n  uid: \"u\"\n"+
+			"  namespaces: [%s]\n  tier: %s\n  expires: %q\n", namespaces, tier, expires)
+	}
+	const head, old, renewed = "# reviewed by Kim\napiVersion: reckon/v1\nkind: Trust\nclusters:\n", "2027-01-31", "2027-03-31"
+	for name, c := range map[string]struct {
+		before     string
+		namespaces []string
+		tier       trust.Tier
+		after      string // empty if the edit must be refused
+		previous   trust.Tier
+	}{
+		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.Template, entry(`"shop"`, "template # for now", renewed), trust.Watch},
+		"lower": {entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Watch, entry(`"shop"`, trust.Watch, renewed), trust.Template},
+		"raise one of two": {
+			entry(`"shop", "cart"`, trust.Watch, old), []string{"shop"}, trust.Status,
+			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, renewed), trust.Watch,
+		},
+		"merge two": {
+			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, old), []string{"shop", "cart"}, trust.Watch,
+			entry(`"cart", "shop"`, trust.Watch, renewed), trust.Status,
+		},
+		"jobs are separate": {
+			entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Jobs,
+			entry(`"shop"`, trust.Template, old) + entry(`"shop"`, trust.Jobs, renewed), "",
+		},
+		"an alias would raise another namespace": {
+			entry(`"shop"`, "&tier watch", old) + entry(`"cart"`, "*tier", old), []string{"shop"}, trust.Template, "", "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := filepath.Join(t.TempDir(), "trust.yaml")
+			if err := os.WriteFile(file, []byte(head+c.before), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			previous, err := trust.Add(file, trust.Cluster{
+				Context: "stage", Server: "https://stage", CA: "sha256:ab", UID: "u", Namespaces: c.namespaces, Tier: c.tier, Expires: renewed,
+			})
+			text, _ := os.ReadFile(file)
+			if (err != nil) != (c.after == "") || string(text) != head+cmp.Or(c.after, c.before) || previous["shop"] != c.previous {
+				t.Errorf("error %v, previous tiers %v, file:\n%s", err, previous, text)
+			}
+		})
+	}
+}
+
+func TestEachNamespaceHasItsOwnTier(t *testing.T) {
+	t.Parallel()
+	p := trusted(t, newServer(t, "stage-uid"), nil)
+	c, err := p.Look(t.Context(), "stage")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Namespaces, c.Tier, c.Expires = []string{"cart"}, trust.Template, "2027-01-31"
+	if _, err := trust.Add(p.File, c); err != nil {
+		t.Fatal(err)
+	}
+	for namespace, allowed := range map[string]bool{"cart": true, "shop": false} {
+		access, err := p.Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: namespace, Tier: trust.Template})
+		if (err == nil) != allowed || allowed && !slices.Equal(access.Namespaces, []string{"shop", "cart"}) {
+			t.Errorf("%s: access %+v, error %v", namespace, access, err)
+		}
+	}
+}
+
+func TestRBACIncludesBindingsAndAvoidsKubeSystem(t *testing.T) {
 	t.Parallel()
 	read := []string{"get", "list", "watch"}
-	got, err := trust.Roles("reckon", []trust.Right{
+	rights := []trust.Right{
 		{Namespace: "shop", Resource: "replicasets.apps", Verbs: read},
 		{Namespace: "shop", Resource: "rollouts.argoproj.io", Verbs: read},
 		{Namespace: "shop", Resource: "analysisruns.argoproj.io", Verbs: read},
 		{Namespace: "shop", Resource: "rollouts.argoproj.io/status", Verbs: []string{"patch"}, Names: []string{"checkout"}},
-	})
+	}
+	user, err := trust.ParseSubject("user:https://issuer.example/#jane")
 	if err != nil {
 		t.Fatal(err)
 	}
-	golden.Check(t, "roles.golden.yaml", []byte(got))
+	for file, subject := range map[string]*rbacv1.Subject{"roles.golden.yaml": nil, "roles-user.golden.yaml": &user} {
+		got, err := trust.RBAC(rights, subject)
+		if err != nil || strings.Contains(got, "namespace: kube-system") {
+			t.Errorf("%v\n%s", err, got)
+		}
+		golden.Check(t, file, []byte(got))
+	}
+}
+
+func FuzzParseSubject(f *testing.F) {
+	for _, seed := range []string{"user:jane", "Group:system:masters", "serviceaccount:ci:runner", "serviceaccount:ci", "user:", "jane"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		s, err := trust.ParseSubject(text)
+		if err == nil && (s.Name == "" || !strings.HasSuffix(text, ":"+s.Name) || (s.Kind == rbacv1.ServiceAccountKind) == (s.Namespace == "")) {
+			t.Errorf("%q: %+v", text, s)
+		}
+	})
 }

@@ -44,9 +44,6 @@ type Run struct {
 // rawFile is the recording of the whole namespace, of which what is about the Rollout stays.
 const rawFile = "witnessed.jsonl.zst"
 
-// Fidelity is the line that every report prints.
-const Fidelity = "a cluster of somebody's: real pods, whose readiness nobody scripts"
-
 // Dir makes the run's directory.
 func (r Run) Dir() (engine.RunDir, error) {
 	cell := plan.Cell{
@@ -102,7 +99,7 @@ func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, fac
 			{Name: scenario.ArgoRollouts, Version: r.Version, Source: cluster.Existing.Name},
 		},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Fidelity: Fidelity, Offers: []string{string(cluster.Observed)},
+			Provider: cluster.Existing.Name, Fidelity: r.fidelity(), Offers: []string{string(cluster.Observed)},
 			Facts: map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.UID},
 		},
 		Base: t.base, Reckon: r.Reckon,

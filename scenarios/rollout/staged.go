@@ -44,6 +44,29 @@ func (p *Params) Now(rules rollouts.Rules, limits map[string]float64) []judge.Gu
 	return p.planOf(p.On(nil).course(rules, pace{})).Guarded(limits)
 }
 
+// A Timing is the prediction for one of the script's Legs.
+type Timing struct {
+	// Seconds is the time spent in pauses and scale-down delays. It excludes pod start-up.
+	Seconds int
+	// Idle reports that no update is in progress when the leg starts.
+	Idle bool
+}
+
+// Timings returns a prediction for each of the script's Legs.
+func (p *Params) Timings(version string) []Timing {
+	rules, _ := rollouts.RulesFor(version)
+	c := p.On(nil).course(rules, pace{})
+	var out []Timing
+	for _, leg := range p.Script.Legs() {
+		start, status := c.Machine().World().Now, c.Machine().Status()
+		if c.Take(leg.Move); !leg.Hurried {
+			c.Follow(leg.Until)
+		}
+		out = append(out, Timing{Seconds: c.Machine().World().Now - start, Idle: status.Stable == status.Current})
+	}
+	return out
+}
+
 // A Left is where the Rollout comes to rest if nobody makes the moves that follow on one.
 type Left struct {
 	// Move is the last one that is made.
