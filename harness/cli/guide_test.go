@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -220,7 +221,7 @@ func (g *guide) stopDrill(plan, run string) {
 		return c
 	}
 	expectStopped := func(c *command, reason string) {
-		output := g.finish(c, 5, "STOPPED", reason, "the spec is the same as before the drill. The Rollout is Healthy.")
+		output := g.finish(c, 5, "STOPPED", reason, "the spec is the same as before the drill")
 		if v := g.lastVerdict(); v.Outcome != judge.Invalid || !v.Stopped || strings.Contains(output, "INVALID") {
 			g.t.Errorf("outcome %s, stopped %t", v.Outcome, v.Stopped)
 		}
@@ -244,7 +245,11 @@ func (g *guide) runDrillThroughGit(directPlan string) {
 		ro.Annotations["argocd.argoproj.io/tracking-id"] = "shop:argoproj.io/Rollout:shop/checkout"
 	})
 	g.finish(g.begin(directPlan), 6, "selfHeal", "staged-rollback-gitops", "--allow-drift")
-	g.succeed(g.next("--allow-drift"), "will differ from Git")
+	g.succeed(g.next("--allow-drift"), "will differ from Git", "outside the rollbackWindow of 3")
+	g.edit(argoCD, func(ro *v1alpha1.Rollout) { ro.Spec.RollbackWindow.Revisions = 10 })
+	g.until("the controller has seen the wider window", func(ro *v1alpha1.Rollout) bool {
+		return ro.Status.ObservedGeneration == strconv.FormatInt(ro.Generation, 10)
+	})
 	g.succeed(g.next("reckon plan staged-rollback-gitops"))
 	earlier := len(g.writes())
 	c := g.begin(g.next("reckon run staged-rollback-gitops"))

@@ -119,6 +119,10 @@ func doubts(p *rollout.Params) []string {
 	if p.RollbackWindow == 0 && p.Subject.Object().Spec.Strategy.BlueGreen == nil {
 		say("there is no rollbackWindow, so it walks the steps as any update")
 	}
+	if newer := newerReplicaSets(p.Found.World); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
+		say(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
+			"Deploy a new version first", newer, p.RollbackWindow))
+	}
 	if routing := rollouts.Routing(p.Routing); routing == rollouts.RoutingNone {
 		say("no traffic is routed, so pods are the weights")
 	}
@@ -126,6 +130,18 @@ func doubts(p *rollout.Params) []string {
 		say(fmt.Sprintf("the old version keeps its pods for %d s, and the drill does not wait so long", p.ScaleDownDelay))
 	}
 	return out
+}
+
+// newerReplicaSets counts the ReplicaSets that were created after the current version's. The
+// controller measures the rollback window by creation time, so those of earlier drills count.
+func newerReplicaSets(w rollouts.World) (n int) {
+	i := slices.IndexFunc(w.Sets, func(rs rollouts.ReplicaSet) bool { return rs.Version == w.Status.Current })
+	for _, rs := range w.Sets {
+		if i >= 0 && rs.BornAt > w.Sets[i].BornAt {
+			n++
+		}
+	}
+	return n
 }
 
 // patience is how long a drill waits for an old version to go, in seconds; see the

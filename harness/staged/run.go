@@ -159,13 +159,15 @@ func (d *Drill) startStep(ctx context.Context, w *warden, m rollout.Move, title 
 		d.Say("%s: waiting for you to %s", title, instruction(m))
 		return w.others(ctx, m)
 	}
-	now, _, err := w.target.standing()
-	if err != nil {
-		return err
-	}
-	if skippedWhenIdle(m) && now.Stable == now.Wanted {
-		d.Say("%s (skipped: no update is in progress)", title)
-		return nil
+	if skippedWhenIdle(m) {
+		idle, err := w.target.isIdle(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", title, cause(ctx, err))
+		}
+		if idle {
+			d.Say("%s (skipped: no update is in progress)", title)
+			return nil
+		}
 	}
 	d.Say("%s (about %s)", title, max(expected, time.Second))
 	if m.Wait != nil {

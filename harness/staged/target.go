@@ -121,6 +121,13 @@ func (t *target) get(ctx context.Context) (*unstructured.Unstructured, error) {
 	return o, err
 }
 
+// isIdle reports whether the server shows no update in progress.
+func (t *target) isIdle(ctx context.Context) (bool, error) {
+	ro := &v1alpha1.Rollout{}
+	err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro)
+	return ro.Status.StableRS == ro.Status.CurrentPodHash, err
+}
+
 // make makes a move, and returns when the API server has taken it.
 func (t *target) make(ctx context.Context, m rollout.Move) error {
 	r, err := reachOf(m)
