@@ -166,7 +166,7 @@ func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
 	}
 	page.Text("", "others who write to it: "+strings.Join(p.Managers, ", "))
 	page.Text("", "restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
-	page.Text("", "to stop the drill: "+p.Lever)
+	page.Text("", "to stop the drill: "+p.Stop)
 	for _, n := range p.Notes {
 		page.Text("", "note: "+n)
 	}
@@ -288,7 +288,7 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 		access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
 		return &staged.Drill{
 			Run: witness.Run{Site: witness.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Say: func(format string, args ...any) {
-				fmt.Fprintf(a.Out, "%s/%s: %s\n", j.Namespace, j.Name, fmt.Sprintf(format, args...))
+				fmt.Fprintf(a.Out, format+"\n", args...)
 			}},
 			Name: j.Name, Journals: dir,
 		}, err

@@ -17,7 +17,7 @@ import (
 type yoursFlags struct{ context, kubeconfig, trust string }
 
 func (f *yoursFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.context, "context", "", "a cluster of yours: its context in the kubeconfig, which is never taken by itself")
+	cmd.Flags().StringVar(&f.context, "context", "", "kubeconfig context of an existing cluster; the current context is never used implicitly")
 	cmd.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "file that has the context (default: as kubectl finds it)")
 	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "file that says what may be touched")
 }

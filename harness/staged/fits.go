@@ -16,8 +16,8 @@ import (
 // fits refuses a Rollout that is no place for a drill now.
 func (d *Drill) fits(o *unstructured.Unstructured, now *seen.Standing) error {
 	name := d.Namespace + "/" + d.Name
-	if why, pulled := o.GetAnnotations()[Lever]; pulled {
-		return trust.Refuse("%s has the annotation %s=%q: drills are stopped there until it is taken away", name, Lever, why)
+	if why, pulled := o.GetAnnotations()[StopAnnotation]; pulled {
+		return trust.Refuse("%s has the annotation %s=%q: drills are stopped there until it is taken away", name, StopAnnotation, why)
 	}
 	paused, _, _ := unstructured.NestedBool(o.Object, "spec", "paused")
 	switch {

@@ -56,8 +56,8 @@ type Plan struct {
 	Managers []string      `json:"managers"`
 	Moves    []Step        `json:"moves"`
 	Worst    []Worst       `json:"worst"`
-	// Lever ends the drill, whoever pulls it.
-	Lever string     `json:"lever"`
+	// Stop is the kubectl command that stops the drill.
+	Stop  string     `json:"lever"`
 	Notes []string   `json:"notes,omitempty"`
 	Gate  judge.Gate `json:"gate"`
 }
@@ -143,8 +143,8 @@ func digest(v any) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// Lever is the annotation on a Rollout that ends drills there, and lets none begin.
-const Lever = "reckon.dev/stop"
+// StopAnnotation on a Rollout stops a running drill and prevents new ones.
+const StopAnnotation = "reckon.dev/stop"
 
 // Tier is how far a script goes. The error names a move that cannot be made.
 func Tier(s rollout.Script) (trust.Tier, error) {
@@ -241,10 +241,11 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *seen.Standing, err
 	}
 	params := now.Params.On(d.Script)
 	spec, _, _ := unstructured.NestedMap(o.Object, "spec")
+	stop := fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, StopAnnotation)
 	out := &Plan{
 		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, Cluster: d.Access.UID, Rollout: d.Namespace + "/" + d.Name,
 		Version: d.Version, Replicas: params.Replicas, Template: now.Wanted, Spec: digest(spec), Writes: writesOf(d.Namespace, d.Name, d.Script),
-		Managers: managers(o), Lever: fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, Lever), Gate: d.Gate,
+		Managers: managers(o), Stop: stop, Gate: d.Gate,
 	}
 	out.Moves = d.steps(params)
 	sizes := []At{{Replicas: params.Replicas, Why: "now"}}

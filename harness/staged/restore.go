@@ -292,6 +292,7 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 		return errors.Join(err, tape.Close(ctx))
 	}
 	t.journal = j
+	d.Say("undoing an unfinished drill on %s/%s", j.Namespace, j.Name)
 	restored, err := d.restore(ctx, t)
 	if err == nil {
 		d.Say("%s", restored)

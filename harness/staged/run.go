@@ -72,7 +72,7 @@ func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
 		return out, errors.Join(err, tape.Close(ctx))
 	}
 	defer t.journal.lock.Release()
-	go d.lever(drillCtx, fail, tape)
+	go d.watchStopAnnotation(drillCtx, fail, tape)
 	go d.pulse(drillCtx, fail)
 	endErr := d.moves(drillCtx, t, p)
 	if ctx.Err() != nil && errors.Is(endErr, context.Cause(ctx)) {
@@ -269,8 +269,8 @@ func (w *warden) matches(a seen.Act) bool {
 	}
 }
 
-// lever ends the drill as soon as somebody pulls it.
-func (d *Drill) lever(ctx context.Context, fail context.CancelCauseFunc, tape *witness.Tape) {
+// watchStopAnnotation stops the drill as soon as the annotation is set.
+func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, tape *witness.Tape) {
 	var why string
 	_, err := tape.Wait(ctx, moves.Rollouts, d.Namespace, func(s record.State) bool {
 		var v struct {
@@ -279,12 +279,12 @@ func (d *Drill) lever(ctx context.Context, fail context.CancelCauseFunc, tape *w
 		if s.Name != d.Name || json.Unmarshal(s.Body, &v) != nil {
 			return false
 		}
-		text, pulled := v.Metadata.Annotations[Lever]
+		text, pulled := v.Metadata.Annotations[StopAnnotation]
 		why = text
 		return pulled
 	})
 	if err == nil {
-		fail(stopped("the annotation %s was set: %s", Lever, why))
+		fail(stopped("the annotation %s was set: %s", StopAnnotation, why))
 	}
 }
 
