@@ -1,8 +1,8 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"net"
 )
 
@@ -27,8 +27,7 @@ func (s *workshop) hasIPv6Loopback() bool {
 }
 
 // BuildPortable is Build for a component that will run on another machine. It prefers a variant
-// that needs no IPv6, and settles for a download only if compiling is not allowed or there is no
-// suitable Go.
+// that needs no IPv6, and settles for a download only if compiling is not allowed or fails.
 func (b *Builder) BuildPortable(ctx context.Context, req Request) (Artifact, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -37,9 +36,11 @@ func (b *Builder) BuildPortable(ctx context.Context, req Request) (Artifact, err
 	if c, err := find(s.components, req.Component); err == nil && c.releaseNeedsIPv6() && s.allows(FromModule) {
 		portable := req
 		portable.ipv4Only = true
-		if a, err := b.Build(ctx, portable); !errors.Is(err, ErrNoGo) && !errors.Is(err, ErrGoTooOld) {
+		a, err := b.Build(ctx, portable)
+		if err == nil || ctx.Err() != nil || req.Dir != "" || !s.allows(FromRelease) {
 			return a, err
 		}
+		newMeter(b.Progress, c.Name, cmp.Or(req.Version, c.Default)).say(PhasePassed, FromModule+": "+oneLine(err.Error()))
 	}
 	return b.Build(ctx, req)
 }
