@@ -140,6 +140,8 @@ const (
 var alterations = map[string]map[string][]alteration{
 	// A pass that only scales leaves controllerPause: the promote before it still counts.
 	real + "v1.9.2-scaled-as-promoted": nil,
+	// Scaling during the scale-down delay leaves a stale annotation, so the rollback first scales v1 to 6.
+	real + "v1.8.2-scaled-then-rolled-back": nil,
 	// A canary is scaled to 0 under traffic, and the next pass is faster than the status of its ReplicaSet.
 	real + "v1.8.3-routed-before-the-status": nil,
 	real + "v1.9.2-routed-before-the-status": nil,
