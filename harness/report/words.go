@@ -173,7 +173,7 @@ func guardStory(v judge.Verdict, claimsHeld bool) string {
 			continue
 		}
 		broken = append(broken, g)
-		if asPredicted(broken[told]) && !asPredicted(g) {
+		if asPredicted(broken[told]) && !asPredicted(g) || brokeUnexpectedly(g) && !brokeUnexpectedly(broken[told]) {
 			told = len(broken) - 1
 		}
 	}
