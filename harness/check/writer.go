@@ -53,7 +53,7 @@ func report(f *fleet.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
 	for _, r := range f.Unseen {
 		out.Notes = append(out.Notes, "not checked: "+r.String())
 	}
-	out.Unasked = unasked(kins)
+	out.Unasked, out.Warnings = unasked(kins), w.warnings(f)
 	return out
 }
 

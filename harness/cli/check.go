@@ -15,12 +15,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/check"
 	"reckon.dev/reckon/harness/findings"
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/strict"
 	"reckon.dev/reckon/harness/toolchain"
 )
 
@@ -53,6 +55,8 @@ Applications of Argo CD.
 	flags.StringArrayVar(&f.Values, "values", nil, "values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
 	flags.StringVar(&f.Release, "release", "", "name of a chart's release (default: the chart's)")
 	flags.StringVarP(&f.Namespace, "namespace", "n", "", "namespace of objects that name none (default: the one that their file names, else default)")
+	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil, "directory outside the repository that symbolic links and chart dependencies may lead to; may be repeated")
+	flags.DurationVar(&f.Timeout, "render-timeout", 0, "CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
 	flags.StringVar(&f.version, "version", toolchain.ByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
 	flags.StringVar(&f.from, "from", "", "tell what comes and goes with another version of Argo Rollouts: the old one")
 	flags.StringVar(&f.to, "to", "", "the new one")
@@ -79,6 +83,9 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
+	}
+	if f.Timeout < 0 {
+		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.Timeout)
 	}
 	if err != nil {
 		return usage(err)
@@ -110,9 +117,14 @@ func failing(r *findings.Report) bool {
 
 // versions checks those that are given.
 func (f *checkFlags) versions() error {
+	if (f.from == "") != (f.to == "") { // an unset shell variable
+		return errors.New("--from and --to: one of the two versions is missing")
+	}
 	f.version = cmp.Or(f.to, strings.TrimPrefix(f.version, scenario.ArgoRollouts+"="))
 	for _, given := range []struct{ flag, version string }{{"--version", f.version}, {"--from", f.from}, {"--to", f.to}} {
-		if given.version == "" {
+		if given.version == "" && given.flag == "--version" {
+			return errors.New("--version: the version is missing")
+		} else if given.version == "" {
 			continue
 		}
 		if err := scenario.CheckRelease(given.flag, given.version); err != nil {
@@ -157,11 +169,9 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		if err != nil {
 			return nil, usage(err)
 		}
+		defer source.Close()
 		r := check.Run(source.Fleet, check.Options{Version: f.version, Deep: f.deep, Origin: source.Origin})
-		r.AcceptStated(check.Names(), func(file string) string {
-			text, _ := os.ReadFile(file) // standard input has no comments left
-			return string(text)
-		})
+		r.AcceptStated(check.Names(), source.Text)
 		r.AcceptKnown(known, "it is in "+f.baseline)
 		switch {
 		case f.from != "":
@@ -175,6 +185,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			if err != nil {
 				return nil, usage(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
 			}
+			defer old.Close()
 			was := check.Run(old.Fleet, check.Options{Version: f.version, Origin: old.Origin})
 			r.Compare(was, f.against, "here")
 			r.Change.Edited = check.Edited(old.Fleet, source.Fleet, was, r)
@@ -183,12 +194,18 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 	})
 }
 
+// maxBaselineSize leaves room for the findings of 100,000 workloads.
+const maxBaselineSize = 256 * bounded.MiB
+
 // readBaseline reads the findings that are known, "" for none.
 func readBaseline(file string) ([]findings.Finding, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := bounded.ReadPath(file, maxBaselineSize)
+	if err == nil {
+		text, err = strict.UTF8(text) // PowerShell's > writes UTF-16
+	}
 	if err != nil {
 		return nil, fmt.Errorf("--baseline: %w", err)
 	}

@@ -57,13 +57,33 @@ func (f Finding) Words() []string {
 		if i == 0 {
 			out = append(out, "reckon")
 		}
-		if !plain.MatchString(word) {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		out = append(out, word)
+		out = append(out, shellQuote(word))
 	}
 	return out
 }
+
+// shellQuote quotes a word for bash and zsh. Text that reports would have to escape is written
+// byte by byte, so that the printed command still names the same file.
+func shellQuote(word string) string {
+	if plain.MatchString(word) {
+		return word
+	}
+	if !unprintable.MatchString(word) {
+		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	var b strings.Builder
+	for _, c := range []byte(word) {
+		if c != ':' && plain.Match([]byte{c}) {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, `\x%02x`, c)
+		}
+	}
+	return "$'" + b.String() + "'"
+}
+
+// unprintable matches control characters, invalid UTF-8 and the markers of CI commands.
+var unprintable = regexp.MustCompile(`[\p{Cc}\p{Cf}\x{FFFD}]|::|##`)
 
 // plain is a word that means the same to a shell with and without quotes.
 var plain = regexp.MustCompile(`^[A-Za-z0-9_./:=@%+,-][A-Za-z0-9_./:=@%+,#-]*$`)

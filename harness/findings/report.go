@@ -24,8 +24,25 @@ type Report struct {
 	Guards map[string]string `json:"guards,omitempty"`
 	// Notes are what a reader must know beside.
 	Notes []string `json:"notes,omitempty"`
+	// Warnings are unknown and duplicated fields. They do not fail the check.
+	Warnings []Warning `json:"warnings,omitempty"`
 	// Change is what became of the findings of another state or version, nil if there is none.
 	Change *Change `json:"change,omitempty"`
+}
+
+// Warning is a remark about one line of a file.
+type Warning struct {
+	Place Place  `json:"place"`
+	Text  string `json:"text"`
+}
+
+// AllNotes returns the warnings, each with its place, and then the notes.
+func (r *Report) AllNotes() []string {
+	var out []string
+	for _, w := range r.Warnings {
+		out = append(out, w.Place.String()+": "+w.Text)
+	}
+	return append(out, r.Notes...)
 }
 
 // Rollout is one that was checked.

@@ -74,7 +74,7 @@ func (f *Fleet) Beside(w Object) []Object {
 	var out []Object
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		of := named[name]
-		if o := of[nearest(len(of), func(i int) Object { return of[i] }, w)]; f.together(o, w) {
+		if o := of[nearestObject(len(of), func(i int) Object { return of[i] }, w)]; f.together(o, w) {
 			out = append(out, o)
 		}
 	}

@@ -9,16 +9,30 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v2"
+
+	"reckon.dev/reckon/harness/bounded"
 )
 
+// maxDocumentSize is the size limit of one YAML document, or of one item of a List. The parser
+// needs up to 100 times a text's size, and an API server accepts no object above 3 MiB.
+const maxDocumentSize = 4 * bounded.MiB
+
+var errDocumentTooLarge = fmt.Errorf("the document is larger than the limit of %s", maxDocumentSize)
+
 // decode reads a YAML text as k8s.io/apimachinery/pkg/util/yaml does, in half the time: it does
-// not write JSON in between.
-func decode(text []byte) (any, error) {
-	var read any
-	if err := yaml.Unmarshal(text, &read); err != nil {
-		return nil, err
+// not write JSON in between. If uniqueKeys is true, no mapping in the text has a key twice.
+func decode(text []byte) (value any, uniqueKeys bool, err error) {
+	if bounded.Size(len(text)) > maxDocumentSize {
+		return nil, false, errDocumentTooLarge
 	}
-	return plainValue(read)
+	if uniqueKeys = yaml.UnmarshalStrict(text, &value) == nil; !uniqueKeys {
+		value = nil
+		if err := yaml.Unmarshal(text, &value); err != nil {
+			return nil, false, err
+		}
+	}
+	value, err = plainValue(value)
+	return value, uniqueKeys, err
 }
 
 // plainValue is a value of YAML with the types that JSON's have: numbers are int64 or float64.

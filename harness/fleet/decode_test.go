@@ -32,7 +32,7 @@ func sameAsKubernetes(t interface {
 }, text string) {
 	var want any
 	wrong := yaml.Unmarshal([]byte(text), &want)
-	got, err := decode([]byte(text))
+	got, _, err := decode([]byte(text))
 	if (err == nil) != (wrong == nil) {
 		t.Errorf("%q: error %v, want %v", text, err, wrong)
 	} else if err == nil && !reflect.DeepEqual(got, want) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -14,6 +13,8 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"reckon.dev/reckon/harness/bounded"
+	"reckon.dev/reckon/harness/repofs"
 	"reckon.dev/reckon/harness/strict"
 	"reckon.dev/reckon/manifests"
 )
@@ -24,14 +25,25 @@ var extensions = []string{".yaml", ".yml", ".json"}
 // Stdin is the path that stands for standard input.
 const Stdin = "-"
 
+// Size limits of manifests. docs/limits.md lists them.
+const (
+	// MaxFileSize is for a file that the user names, and for standard input. It leaves room for
+	// the export of a large cluster.
+	MaxFileSize = 512 * bounded.MiB
+	// maxFoundSize is for a file that is found in a directory, and maxTotalSize for all files.
+	maxFoundSize = 128 * bounded.MiB
+	maxTotalSize = bounded.GiB
+)
+
 // stdin is read once: a run reads its fleet again when it begins.
-var stdin = sync.OnceValues(func() ([]byte, error) { return io.ReadAll(os.Stdin) })
+var stdin = sync.OnceValues(func() ([]byte, error) { return bounded.ReadAll(os.Stdin, "it", MaxFileSize) })
 
 // reader finds files below a directory. What cannot be read is a problem of the fleet, and
 // ends nothing.
 type reader struct {
-	root  string
+	repo  *repofs.FS
 	files []*file
+	size  bounded.Size // of all files
 	// rendered: somebody renders the charts, and so their files are not read. See Collect.
 	rendered bool
 	charts   []chart
@@ -71,25 +83,8 @@ func (r *reader) found() *Found {
 	return all
 }
 
-// read reads what a path leads to, and names files from there.
-func (r *reader) read(path string) error {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		r.root, path = path, "."
-	} else if path != Stdin {
-		r.root, path = filepath.Split(path)
-	}
-	return r.open(path)
-}
-
-// at is where a file is.
-func (r *reader) at(name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(r.root, name)
-}
-
-// open reads a directory, a file whatever its name is, or standard input.
+// open reads a path that the user named: a directory, a file of any name, a pipe or standard
+// input.
 func (r *reader) open(name string) error {
 	if name == Stdin {
 		text, err := stdin()
@@ -99,39 +94,49 @@ func (r *reader) open(name string) error {
 		r.add("stdin", text)
 		return nil
 	}
-	path := r.at(name)
-	info, err := os.Stat(path)
-	if text, ok := shipped(path); ok && errors.Is(err, fs.ErrNotExist) {
+	info, err := r.repo.Stat(name)
+	if err != nil {
+		return r.missing(name, err)
+	}
+	real := r.repo.RealPath(name)
+	if r.seen[real] {
+		return nil
+	}
+	r.seen[real] = true
+	if info.IsDir() {
+		return r.directory(filepath.Clean(name))
+	}
+	file, err := os.Open(r.repo.Path(name))
+	if err != nil {
+		return repofs.Cause(err)
+	}
+	defer file.Close()
+	text, err := bounded.ReadAll(file, "the file", MaxFileSize)
+	if err == nil {
+		r.add(filepath.Clean(name), text)
+	}
+	return repofs.Cause(err)
+}
+
+// missing handles a named path that cannot be found: it may be one of the shipped examples.
+func (r *reader) missing(name string, err error) error {
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if text, ok := shipped(name); ok {
 		r.add(filepath.Base(name), text)
 		return nil
 	}
-	switch {
-	case errors.Is(err, fs.ErrNotExist) && strings.ContainsAny(path, "~*$"):
-		return fmt.Errorf("%w: taken as it is written, since a shell replaces no ~ or * behind a =", cause(err))
-	case err != nil:
-		return cause(err)
+	if strings.ContainsAny(name, "~*$") {
+		return fmt.Errorf("%w: taken as it is written, since a shell replaces no ~ or * behind a =", err)
 	}
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		if r.seen[target] {
-			return nil
-		}
-		r.seen[target] = true
-	}
-	if info.IsDir() {
-		return cause(r.directory(filepath.Clean(name)))
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return cause(err)
-	}
-	r.add(filepath.Clean(name), text)
-	return nil
+	return err
 }
 
 // shipped is a manifest of the examples, which shipped drills and pages name, where there
 // is no checkout.
 func shipped(path string) ([]byte, bool) {
-	name, ok := strings.CutPrefix(strings.TrimPrefix(filepath.ToSlash(path), "../"), "manifests/")
+	name, ok := strings.CutPrefix(strings.TrimPrefix(filepath.ToSlash(filepath.Clean(path)), "../"), "manifests/")
 	if !ok {
 		return nil, false
 	}
@@ -140,15 +145,16 @@ func shipped(path string) ([]byte, bool) {
 }
 
 func (r *reader) add(name string, text []byte) {
+	r.size += bounded.Size(len(text))
 	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.rendered})
 }
 
 // directory reads what is in a directory, by name.
 func (r *reader) directory(name string) error {
 	from := len(r.files)
-	entries, err := os.ReadDir(r.at(name))
-	isChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
-	if isChart && r.rendered {
+	entries, err := r.repo.ReadDir(name)
+	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
+	if hasChart && r.rendered {
 		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
 			return ofChart(e.Name() + map[bool]string{true: "/"}[e.IsDir()])
 		})
@@ -156,7 +162,7 @@ func (r *reader) directory(name string) error {
 	for _, entry := range entries {
 		r.visit(filepath.Join(name, entry.Name()), entry)
 	}
-	if isChart {
+	if hasChart {
 		r.charts = append(r.charts, chart{filepath.ToSlash(name), from, len(r.files)})
 	}
 	return err
@@ -176,7 +182,7 @@ func (c chart) sum(files []*file) {
 	}
 	if count > 0 {
 		last := files[len(files)-1]
-		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("is a Helm chart: render it first, with helm template (unread as they stand: %d of its documents)", count)})
+		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (unread as they stand: %d of its documents)", isChart, count)})
 	}
 }
 
@@ -197,29 +203,25 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	if !manifest && !linked && !entry.IsDir() {
 		return
 	}
-	path := r.at(name)
-	target, err := filepath.EvalSymlinks(path)
+	info, err := r.repo.Stat(name)
 	if err != nil {
-		if manifest || filepath.Ext(name) == "" { // it may have been a directory
+		if manifest || mayBeDirectory(entry.Name(), err) {
 			r.unreadable(name, err)
 		}
 		return
 	}
-	info, err := os.Stat(target)
+	real := r.repo.RealPath(name)
 	switch {
-	case r.seen[target] || err == nil && info.IsDir() && strings.HasPrefix(entry.Name(), "."):
-		return
-	case err != nil:
+	case r.seen[real] || info.IsDir() && strings.HasPrefix(entry.Name(), "."):
 	case info.IsDir():
-		r.seen[target] = true
+		r.seen[real] = true
 		err = r.directory(name)
-	case !manifest:
-	case !info.Mode().IsRegular():
-		err = errors.New("is no regular file")
-	default:
-		r.seen[target] = true
+	case manifest && r.size > maxTotalSize:
+		err = fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
+	case manifest:
+		r.seen[real] = true
 		var text []byte
-		if text, err = os.ReadFile(target); err == nil {
+		if text, err = r.repo.ReadFile(name, maxFoundSize); err == nil {
 			r.add(name, text)
 		}
 	}
@@ -228,18 +230,22 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	}
 }
 
-func (r *reader) unreadable(name string, err error) {
-	f := &file{}
-	f.Problems = []Remark{{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", cause(err))}}
-	r.files = append(r.files, f)
+// mayBeDirectory reports whether a link that was not followed may lead to a directory that would
+// have been read.
+func mayBeDirectory(link string, err error) bool {
+	if outside, ok := errors.AsType[*repofs.OutsideError](err); ok {
+		return !outside.IsFile && !strings.HasPrefix(link, ".")
+	}
+	return filepath.Ext(link) == ""
 }
 
-// cause is an error without its path, which is said where it was asked for.
-func cause(err error) error {
-	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		return failed.Err
-	}
-	return err
+func (r *reader) unreadable(name string, err error) {
+	r.files = append(r.files, &file{Found: Found{Problems: []Remark{Unreadable(name, err)}}})
+}
+
+// Unreadable returns the problem of a file that could not be read.
+func Unreadable(name string, err error) Remark {
+	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
 }
 
 // plain is a text as UTF-8 without a byte order mark, with line feeds alone: Windows'

@@ -9,10 +9,13 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // Object is a manifest with its place.
@@ -32,6 +35,13 @@ type Object struct {
 	Exported bool
 	// written is where it stands, nil if it was made.
 	written *written
+	// duplicates lists the keys that occur twice in its text; nil if there are none.
+	duplicates *[]FieldWarning
+}
+
+// WithoutSource returns the object without its location and text, for a text that is in no file.
+func (o Object) WithoutSource() Object {
+	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates}
 }
 
 // Place is such as "shop/cart.yaml:12".
@@ -98,8 +108,22 @@ func Read(path, namespace string) (*Fleet, error) {
 
 // find reads the manifests that a path leads to, and names files from there.
 func find(path string) (*Found, error) {
-	r := &reader{seen: map[string]bool{}}
-	if err := r.read(path); err != nil {
+	repo, err := repofs.New("")
+	if err != nil {
+		return nil, err
+	}
+	defer repo.Close()
+	repo.TrustRepository(path)
+	if info, err := repo.Stat(path); err == nil && info.IsDir() {
+		repo.SetBase(path)
+		path = "."
+	} else if err == nil && path != Stdin {
+		repo.SetBase(filepath.Dir(path))
+		path = filepath.Base(path)
+		repo.Trust(path)
+	}
+	r := &reader{repo: repo, seen: map[string]bool{}}
+	if err := r.open(path); err != nil {
 		return nil, err
 	}
 	return r.found(), nil
@@ -124,11 +148,11 @@ type Found struct {
 }
 
 // Collect reads the manifests of several files and directories, or of standard input. Paths
-// start at a directory, "" for the working one, and files are named by the paths that lead
+// start at the base directory of repo, and files are named by the paths that lead
 // to them. Of objects that do not say how a Rollout behaves, such as Services, only the names
 // are read.
-func Collect(dir string, paths ...string) (*Found, error) {
-	r := &reader{seen: map[string]bool{}, root: dir, rendered: true}
+func Collect(repo *repofs.FS, paths ...string) (*Found, error) {
+	r := &reader{seen: map[string]bool{}, repo: repo, rendered: true}
 	for _, path := range paths {
 		if err := r.open(path); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)

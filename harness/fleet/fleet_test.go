@@ -287,7 +287,7 @@ func TestAVirtualServiceOfAnotherNamespaceIsFound(t *testing.T) {
 // TestOneBadFileDoesNotEndTheFleet: links are followed, and what cannot be read is told.
 func TestOneBadFileDoesNotEndTheFleet(t *testing.T) {
 	t.Parallel()
-	dir := write(t, map[string]string{"fleet/a.yaml": named("a"), "elsewhere/b.yaml": named("b"), "latin.yaml": named("c")})
+	dir := write(t, map[string]string{"fleet/a.yaml": named("a"), "elsewhere/b.yaml": named("b"), "latin.yaml": named("c"), ".git/HEAD": ""})
 	for link, to := range map[string]string{
 		"fleet/linked": "../elsewhere", "fleet/round": "..", "fleet/again.yaml": "a.yaml", "fleet/broken.yaml": "gone", "fleet/nowhere": "gone",
 	} {

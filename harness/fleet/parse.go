@@ -151,22 +151,23 @@ func (f *file) parse() {
 		}
 		if d.text[0] == '{' || d.text[0] == '[' {
 			if values, err := stream(d.text); len(values) > 0 || err == nil {
-				f.take(d, values, err)
+				f.take(d, values, false, err)
 				continue
 			}
 		}
 		for _, one := range d.joined() {
-			values, err := one.short(f.namesOnly).yaml()
+			values, uniqueKeys, err := one.short(f.namesOnly).yaml()
 			if err != nil && helm.Match(one.text) {
 				err = errors.New("is a Helm template: render it first")
 			}
-			f.take(one, values, err)
+			f.take(one, values, uniqueKeys, err)
 		}
 	}
 }
 
-// take keeps the objects of a document, and what is wrong with it.
-func (f *file) take(d document, values []any, err error) {
+// take keeps the objects of a document, and what is wrong with it. If the parser has seen that all
+// keys are unique, the text is not searched for duplicates.
+func (f *file) take(d document, values []any, uniqueKeys bool, err error) {
 	if err != nil {
 		f.Problems = append(f.Problems, d.problem(f.name, err))
 	}
@@ -177,49 +178,73 @@ func (f *file) take(d document, values []any, err error) {
 		case err != nil:
 			f.Problems = append(f.Problems, d.problem(f.name, err))
 		case o != nil:
-			f.Objects = append(f.Objects, Object{Unstructured: o, File: f.name, Line: d.line, written: &written{of, i}})
+			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, written: &written{of, i}}, uniqueKeys)
 		}
 	}
 }
 
-// yaml reads a document of one value.
-func (d document) yaml() ([]any, error) {
-	if items := d.items(); items != nil {
-		return items, nil
+func (f *file) keep(o Object, uniqueKeys bool) {
+	if field, err := invalidCompanion(o); err != nil {
+		f.Problems = append(f.Problems, Remark{fmt.Sprintf("%s:%d", f.name, o.Find(field...).Line), err.Error()})
+		return
 	}
-	content, err := decode(d.text)
-	if err != nil {
-		return nil, err
+	if !uniqueKeys {
+		o.findDuplicates()
 	}
-	return flat(content), nil
+	f.Objects = append(f.Objects, o)
 }
 
+// yaml reads a document of one value.
+func (d document) yaml() (values []any, uniqueKeys bool, err error) {
+	items, uniqueKeys, itemErr := d.items()
+	if items != nil {
+		return items, uniqueKeys, nil
+	}
+	content, uniqueKeys, err := decode(d.text)
+	switch {
+	case errors.Is(err, errDocumentTooLarge) && itemErr != nil:
+		return nil, false, itemErr
+	case errors.Is(err, errDocumentTooLarge) && !mayBeManifest.Match(d.text):
+		return nil, false, errors.New(noKind) // such as a lock file
+	case err != nil:
+		return nil, false, err
+	}
+	return flat(content), uniqueKeys, nil
+}
+
+// mayBeManifest matches a document whose top level is indented, is not a block mapping, or has a
+// key of a Kubernetes object.
+var mayBeManifest = regexp.MustCompile(`(?m)\A\W|^["']?(apiVersion|kind|items)["']? *:`)
+
 // items reads a List item by item, as the parser takes forty times the memory of what it
-// reads at once. Nil: the document is none, or only to be understood as a whole.
-func (d document) items() []any {
+// reads at once. Nil: the document is none, or only to be understood as a whole. The error is
+// that of the first item that cannot be read alone.
+func (d document) items() (values []any, uniqueKeys bool, err error) {
 	header, pieces := d.pieces()
 	if len(pieces) == 0 {
-		return nil
+		return nil, false, nil
 	}
-	above, _ := decode(header)
+	above, _, _ := decode(header)
 	list, ok := above.(map[string]any)
 	if !ok {
-		return nil
+		return nil, false, nil
 	}
-	read := make([][]any, len(pieces))
-	each(len(pieces), func(i int) {
-		one, _ := decode(pieces[i].text)
-		read[i], _ = one.([]any)
-	})
+	read, unique, errs := make([]any, len(pieces)), make([]bool, len(pieces)), make([]error, len(pieces))
+	each(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
 	var items []any
-	for _, item := range read {
+	for i, piece := range pieces {
+		if errs[i] != nil {
+			line, text := splitLine(errs[i])
+			return nil, false, fmt.Errorf("line %d: %s", piece.line-d.line+line, text)
+		}
+		item, _ := read[i].([]any)
 		if len(item) != 1 {
-			return nil
+			return nil, false, nil
 		}
 		items = append(items, item...)
 	}
 	list["items"] = items
-	return flat(list)
+	return flat(list), !slices.Contains(unique, false), nil
 }
 
 // each calls a function for all of n indices, on all processors.
@@ -314,18 +339,6 @@ func flat(content any) []any {
 	return out
 }
 
-// What is wrong with documents that are no manifests at all.
-const (
-	noObject = "is no object: expected apiVersion, kind and metadata"
-	noKind   = "has no apiVersion or no kind: expected a Kubernetes object"
-)
-
-// Hides says whether a problem may hide a Rollout: documents of other things do not, nor do
-// those that are there twice, see Fleet.Twins.
-func (r Remark) Hides() bool {
-	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
-}
-
 // object reads a manifest. Nil: there is nothing in it.
 func object(content any) (*unstructured.Unstructured, error) {
 	if content == nil { // comments only
@@ -342,13 +355,15 @@ func object(content any) (*unstructured.Unstructured, error) {
 	_, resources := fields["resources"].([]any)
 	switch {
 	case strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/") || o.GetKind() == "" && resources:
-		return nil, errors.New("is a kustomization: render it first, with kustomize build")
+		return nil, errors.New(isKustomization)
 	case o.GetKind() == "" && o.GetAPIVersion() != "" && fields["name"] != nil && fields["version"] != nil:
-		return nil, errors.New("is the Chart.yaml of a Helm chart: render it first, with helm template")
+		return nil, errors.New(isChartFile)
 	case o.GetKind() == "" && o.GroupVersionKind().Group == argo:
 		return nil, errors.New("has no kind: expected one, such as Rollout")
 	case o.GetKind() == "Rollout" && o.GetAPIVersion() == "":
 		return nil, errors.New("is a Rollout without apiVersion: expected " + argo + "/v1alpha1")
+	case (o.GetAPIVersion() == "") != (o.GetKind() == "") && o.GetName() != "" && fields["spec"] != nil:
+		return nil, errors.New("has metadata and a spec, but not both apiVersion and kind")
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
 		return nil, errors.New(noKind)
 	case o.GetName() == "":
@@ -368,12 +383,18 @@ var helm = regexp.MustCompile(`\{\{[^}]*(\.(Values|Release|Chart|Capabilities|Fi
 // lineOf finds the line that an error names, counted from the document's begin.
 var lineOf = regexp.MustCompile(`\bline (\d+): ?`)
 
-func (d document) problem(file string, err error) Remark {
-	line, text := 1, err.Error()
-	if m := lineOf.FindStringSubmatch(text); m != nil { // else it is the first
+// splitLine returns the line that an error names, or 1, and the rest of its text.
+func splitLine(err error) (line int, text string) {
+	line, text = 1, err.Error()
+	if m := lineOf.FindStringSubmatch(text); m != nil {
 		line, _ = strconv.Atoi(m[1]) // digits only
 		text = strings.Replace(text, m[0], "", 1)
 	}
+	return line, text
+}
+
+func (d document) problem(file string, err error) Remark {
+	line, text := splitLine(err)
 	if strings.HasPrefix(text, "yaml: ") {
 		for _, at := range []int{line, line - 1, 1} { // the parser may notice it later
 			if why := strict.Unseen(d.text, at); why != "" {

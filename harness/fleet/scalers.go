@@ -52,7 +52,7 @@ func ScalerOf(o Object) (Scaler, bool) {
 // with it, or whose file is nearest.
 func (f *Fleet) Scaler(w Object) *Scaler {
 	of := f.scalers[w.String()]
-	if i := nearest(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.together(of[i].Object, w) {
+	if i := nearestObject(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.together(of[i].Object, w) {
 		return &of[i]
 	}
 	return nil
@@ -71,15 +71,15 @@ func (f *Fleet) together(o, w Object) bool {
 // several it is chosen as a Scaler is.
 func (f *Fleet) Referred(ro Object, kind, name string) *Object {
 	of := f.named[Reference{Kind: kind, Namespace: ro.GetNamespace(), Name: name}.String()]
-	if i := nearest(len(of), func(i int) Object { return of[i] }, ro); i >= 0 {
+	if i := nearestObject(len(of), func(i int) Object { return of[i] }, ro); i >= 0 {
 		return &of[i]
 	}
 	return nil
 }
 
-// nearest is the number of the object that was rendered with a Rollout, else of the one that was
+// nearestObject is the number of the object that was rendered with a Rollout, else of the one that was
 // read as it is and whose file is nearest; -1 of none.
-func nearest(n int, object func(i int) Object, ro Object) int {
+func nearestObject(n int, object func(i int) Object, ro Object) int {
 	out, best := -1, -1
 	for i := range n {
 		o, near := object(i), 0

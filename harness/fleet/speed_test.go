@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // usual is a Rollout of the length that people's have.
@@ -88,8 +90,13 @@ func BenchmarkRead(b *testing.B) {
 		texts[fmt.Sprintf("%02d/%s.yaml", i%100, name)] = text
 	}
 	dir := write(b, texts)
+	repo, err := repofs.New(dir, dir)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer repo.Close()
 	for b.Loop() {
-		found, err := Collect(dir, ".")
+		found, err := Collect(repo, ".")
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -83,7 +83,7 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		}
 		settle(&o, namespace)
 		if first, twice := seen[o.String()]; twice {
-			out.Problems = append(out.Problems, Remark{o.Place(), fmt.Sprintf("%s was read from %s already: this one is not loaded", o, first.Place())})
+			out.Problems = append(out.Problems, Remark{o.Place(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Place(), notLoaded)})
 			continue
 		}
 		seen[o.String()] = o

@@ -34,17 +34,23 @@ func (o Object) Finder() func(path ...string) lines.Place {
 	if o.written == nil {
 		return func(...string) lines.Place { return lines.Place{Line: o.Line} }
 	}
-	text, item := o.written.text()
-	parsed, _ := lines.Parse(text.text, text.line) // it was read before
-	above := []string{"items", strconv.Itoa(item)}
-	for len(above) > 0 && parsed.Find(above...).Depth < len(above) {
-		above = above[1:]
-	}
+	parsed, above := o.written.parse()
 	return func(path ...string) lines.Place {
 		found := parsed.Find(slices.Concat(above, path)...)
 		found.Depth = max(0, found.Depth-len(above))
 		return found
 	}
+}
+
+// parse returns the object's text, and the object's path in it.
+func (w *written) parse() (parsed *lines.Text, above []string) {
+	text, item := w.text()
+	parsed, _ = lines.Parse(text.text, text.line) // it was read before
+	above = []string{"items", strconv.Itoa(item)}
+	for len(above) > 0 && parsed.Find(above...).Depth < len(above) {
+		above = above[1:]
+	}
+	return parsed, above
 }
 
 // text is the least that has the object, and which one it is there.

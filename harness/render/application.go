@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/lines"
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // application is what an Application of Argo CD says of what it deploys
@@ -129,7 +129,7 @@ func (p *planner) deploy(o fleet.Object) {
 
 // source plans the rendering of one source. The error is with the field that it is about.
 func (p *planner) source(d deployment) (field []string, err error) {
-	dir := p.charts.name(path.Join(d.root, d.env(d.source.Path)))
+	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
 	switch {
 	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
 		return nil, nil // only others' values are there
@@ -140,14 +140,17 @@ func (p *planner) source(d deployment) (field []string, err error) {
 	case d.Plugin != nil:
 		return []string{"plugin"}, elsewhere("a plugin renders it")
 	}
-	if info, err := os.Stat(p.charts.path(dir)); err != nil || !info.IsDir() || !d.has(path.Join(d.root, d.env(d.source.Path))) {
+	inside := d.has(path.Join(d.root, d.env(d.source.Path)))
+	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutside(err) {
+		return []string{"path"}, fileError(dir, err)
+	} else if !inside || err != nil || !info.IsDir() {
 		return []string{"path"}, fmt.Errorf("the repository has no directory %s", d.source.Path)
 	}
-	if _, err := os.Stat(p.charts.path(path.Join(dir, chartFile))); err != nil {
+	if !p.charts.isChart(dir) {
 		return []string{"path"}, p.manifests(dir, d)
 	}
 	l := p.charts.load(dir)
-	p.taken[p.charts.real(dir)] = true
+	p.taken[p.charts.repo.RealPath(dir)] = true
 	if l.err != nil {
 		return []string{"path"}, fmt.Errorf("the chart cannot be loaded: %s", oneLine(l.err))
 	}
@@ -168,7 +171,7 @@ func (p *planner) manifests(dir string, d deployment) error {
 	within := func(o fleet.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
 	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
 		p.seen[dir] = true // it may name itself
-		more, err := fleet.Collect(p.Dir, dir)
+		more, err := fleet.Collect(p.charts.repo, dir)
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"helm.sh/helm/v4/pkg/strvals"
 
 	"reckon.dev/reckon/harness/lines"
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // valuesOf adds to a rendering what an Application says of values, in the order in which each
@@ -106,15 +106,15 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 		return nil, err
 	}
 	if !strings.ContainsAny(name, "*?") {
-		name = p.charts.name(name)
-		if _, err := os.Stat(p.charts.path(name)); err != nil && d.Helm.IgnoreMissingValueFiles {
+		name = p.charts.repo.Rel(name)
+		if _, err := p.charts.repo.Stat(name); err != nil && !repofs.IsOutside(err) && d.Helm.IgnoreMissingValueFiles {
 			return nil, nil
 		}
 		return []string{name}, nil
 	}
-	found, err := compile(name).files(p.Dir)
-	if err != nil && !d.Helm.IgnoreMissingValueFiles {
-		return nil, fmt.Errorf("values file %s: %w", entry, cause(err))
+	found, err := compile(name).files(p.charts.repo)
+	if repofs.IsOutside(err) || err != nil && !d.Helm.IgnoreMissingValueFiles {
+		return nil, fmt.Errorf("values file %s: %w", entry, err)
 	}
 	named := map[string]bool{}
 	for _, other := range d.Helm.ValueFiles {
@@ -129,7 +129,7 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 	}
 	slices.SortFunc(out, nested)
 	for i := range out {
-		out[i] = p.charts.name(out[i])
+		out[i] = p.charts.repo.Rel(out[i])
 	}
 	return out, nil
 }

@@ -2,19 +2,18 @@ package render
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
+	"io/fs"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
+	"time"
 
 	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
@@ -22,6 +21,7 @@ import (
 
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/lines"
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // Files of a chart (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
@@ -33,9 +33,14 @@ const (
 
 // charts are those of a repository, each loaded once.
 type charts struct {
-	root string // where relative paths start
-	all  map[string]*loaded
-	size int // of all texts, in bytes
+	repo *repofs.FS
+	helm *helmPool
+	// timeout is the CPU time limit of one release; 0 selects the default.
+	timeout time.Duration
+	all     map[chartKey]*loaded
+	// problems are the dependencies that are missing.
+	problems []fleet.Remark
+	size     int // of all texts, in bytes
 	// files are where the texts of charts stand, same those that are known by what they say, and
 	// archives the charts in them.
 	files    map[*common.File]*file
@@ -50,6 +55,12 @@ type charts struct {
 	numbered []*file
 	// rules are what is known of templates, by their lines.
 	rules map[string]bool
+}
+
+// chartKey identifies a chart directory, however many links lead to it.
+type chartKey struct {
+	realPath string
+	copied   bool
 }
 
 // digest is that of a text.
@@ -69,64 +80,17 @@ type loaded struct {
 	dir   string
 	chart *chart.Chart
 	err   error
-	// problems are dependencies that are not there.
-	problems []fleet.Remark
 	// used are the directories of charts that it has from beside it.
-	used []string
-	// exceeded is the error of a rendering that a guard ended.
-	exceeded atomic.Pointer[error]
+	used  []string
+	usage usage
 }
 
-func newCharts(root string) *charts {
+func newCharts(repo *repofs.FS, helm *helmPool, timeout time.Duration) *charts {
 	return &charts{
-		root: root, all: map[string]*loaded{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
+		repo: repo, helm: helm, timeout: timeout,
+		all: map[chartKey]*loaded{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
 		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{}, rules: map[string]bool{},
 	}
-}
-
-func (c *charts) path(name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(c.root, name)
-}
-
-// name is a path as it is seen from where relative ones start.
-func (c *charts) name(file string) string {
-	start, err := filepath.Abs(c.path("."))
-	at, wrong := filepath.Abs(c.path(file))
-	if err == nil && wrong == nil {
-		if below, err := filepath.Rel(start, at); err == nil {
-			return filepath.ToSlash(below)
-		}
-	}
-	return file
-}
-
-// real is a path without links, by which files of several names are one.
-func (c *charts) real(file string) string {
-	at, err := filepath.Abs(c.path(file))
-	if err != nil {
-		return file
-	}
-	if target, err := filepath.EvalSymlinks(at); err == nil {
-		return target
-	}
-	return at
-}
-
-// text is that of a file, which is not waited for and is no larger than a chart may be.
-func (c *charts) text(name string) ([]byte, error) {
-	info, err := os.Stat(c.path(name))
-	switch {
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, errors.New("is no regular file")
-	case info.Size() > archive.MaxDecompressedChartSize:
-		return nil, fmt.Errorf("has more than %d MB", archive.MaxDecompressedChartSize>>20)
-	}
-	return os.ReadFile(c.path(name))
 }
 
 // load reads a chart that somebody keeps, and those that it depends on, as far as they are in the
@@ -134,30 +98,30 @@ func (c *charts) text(name string) ([]byte, error) {
 func (c *charts) load(dir string) *loaded { return c.once(dir, false) }
 
 func (c *charts) once(dir string, copied bool) *loaded {
-	if there := c.all[dir]; there != nil {
+	key := chartKey{c.repo.RealPath(dir), copied}
+	if there := c.all[key]; there != nil {
 		return there
 	}
 	out := &loaded{dir: dir, err: errors.New("it depends on itself")} // until it is loaded
-	c.all[dir] = out
-	if out.chart, out.err = c.read(dir); out.err != nil {
-		return out
+	c.all[key] = out
+	var err error
+	if out.chart, err = c.read(dir); err == nil {
+		err = c.admit(out.chart, dir, copied)
 	}
-	c.place(out.chart, dir, copied)
-	if out.err = c.vendored(out); out.err == nil && c.size > maxSize {
-		out.err = fmt.Errorf("there are more than %d MB of charts", maxSize>>20)
+	if err == nil {
+		err = c.vendored(out)
 	}
-	if out.err == nil {
-		c.depend(out)
+	if err == nil {
+		err = c.depend(out)
 	}
+	out.err = err
 	return out
 }
 
-// maxSize bounds all charts together: archives are small, and what is in them may not be.
-const maxSize = 512 << 20
-
 func (c *charts) read(dir string) (*chart.Chart, error) {
-	w := walk{dir: c.path(dir), budget: archive.MaxDecompressedChartSize, rules: ignore.Empty()}
-	if text, err := c.text(path.Join(dir, ignore.HelmIgnore)); err == nil {
+	w := walk{repo: c.repo, dir: dir, rules: ignore.Empty()}
+	// If the file exists and cannot be read, the walk reports it.
+	if text, err := c.repo.ReadFile(path.Join(dir, ignore.HelmIgnore), maxValuesSize); err == nil {
 		if w.rules, err = ignore.Parse(bytes.NewReader(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", ignore.HelmIgnore, err)
 		}
@@ -169,36 +133,67 @@ func (c *charts) read(dir string) (*chart.Chart, error) {
 	return loader.LoadFiles(w.found)
 }
 
+// admit keeps a chart that was read, unless it exceeds a size limit.
+func (c *charts) admit(read *chart.Chart, dir string, copied bool) error {
+	if err := checkChartSize(read); err != nil {
+		return err
+	}
+	size, _ := chartSize(read)
+	if c.size+size > maxChartsSize {
+		return fmt.Errorf("all charts together are larger than the limit of %d MiB; check fewer at a time", maxChartsSize>>20)
+	}
+	c.size += size
+	c.place(read, dir, copied)
+	return nil
+}
+
+// isChart reports whether a directory has a Chart.yaml. One that cannot be read counts, so that
+// loading the chart reports it.
+func (c *charts) isChart(dir string) bool {
+	info, err := c.repo.Stat(path.Join(dir, chartFile))
+	return repofs.IsOutside(err) || err == nil && !info.IsDir()
+}
+
 // vendored loads the charts below charts/, which are directories and archives.
 func (c *charts) vendored(l *loaded) error {
-	entries, _ := os.ReadDir(c.path(path.Join(l.dir, subcharts))) // it may have none
+	dir := path.Join(l.dir, subcharts)
+	entries, err := c.repo.ReadDir(dir)
+	if repofs.IsOutside(err) || errors.Is(err, fs.ErrPermission) { // most charts have no such directory
+		return fileError(dir, err)
+	}
 	for _, entry := range entries {
-		name := path.Join(l.dir, subcharts, entry.Name())
-		if strings.ContainsAny(entry.Name()[:1], "_.") {
-			continue
-		}
+		name := path.Join(dir, entry.Name())
 		var sub *chart.Chart
 		var err error
-		if path.Ext(name) == ".tgz" {
+		switch {
+		case strings.ContainsAny(entry.Name()[:1], "_."):
+			continue
+		case path.Ext(name) == ".tgz":
 			sub, err = c.archive(name)
-		} else if info, missing := os.Stat(c.path(path.Join(name, chartFile))); missing == nil && info.Mode().IsRegular() {
+		case c.isChart(name):
 			below := c.once(name, true)
 			sub, err = below.chart, below.err
-			l.problems = append(l.problems, below.problems...)
+		default:
+			continue
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", path.Join(subcharts, entry.Name()), err)
+			return fileError(path.Join(subcharts, entry.Name()), err)
 		}
-		if sub != nil {
-			l.chart.AddDependency(copied(sub))
+		if err := l.addSubchart(sub); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+func (l *loaded) addSubchart(sub *chart.Chart) error {
+	l.chart.AddDependency(copied(sub))
+	return checkChartSize(l.chart)
+}
+
 // archive loads a packed chart, of which each service of a fleet may have one.
 func (c *charts) archive(name string) (*chart.Chart, error) {
-	text, err := c.text(name)
+	text, err := c.repo.ReadFile(name, maxChartSize)
 	if err != nil {
 		return nil, err
 	}
@@ -206,24 +201,25 @@ func (c *charts) archive(name string) (*chart.Chart, error) {
 	if there := c.archives[sum]; there != nil {
 		return there, nil
 	}
+	// Helm limits each archive, but not the archives inside it: try it in the sandbox first.
+	if _, _, err := c.helm.Call(helmJob{Archive: text}, cmp.Or(c.timeout, baseTimeout)); err != nil {
+		return nil, err
+	}
 	out, err := loader.LoadArchive(bytes.NewReader(text))
+	if err == nil {
+		err = c.admit(out, name, true)
+	}
 	if err != nil {
 		return nil, err
 	}
-	c.place(out, name, true)
 	c.archives[sum] = out
 	return out, nil
 }
 
-// place notes where the texts of a chart stand, and those of the charts in its archive, and
-// guards its templates.
+// place records which files the texts of a chart and its subcharts come from.
 func (c *charts) place(of *chart.Chart, dir string, copied bool) {
 	for _, f := range slices.Concat(of.Raw, of.Templates) {
 		c.files[f] = c.file(of.Name(), path.Join(dir, f.Name), f, copied)
-		c.size += len(f.Data)
-	}
-	for _, f := range of.Templates {
-		f.Data = shapeOf(f.Data).guarded()
 	}
 	for _, sub := range of.Dependencies() {
 		c.place(sub, path.Join(dir, subcharts, sub.Name()), copied)
@@ -248,26 +244,36 @@ func (c *charts) file(chart, name string, f *common.File, copied bool) *file {
 
 // depend looks for the dependencies that are not below charts/. Those that stand beside the
 // chart are taken from there, as `helm dependency build` copies them.
-func (c *charts) depend(l *loaded) {
+func (c *charts) depend(l *loaded) error {
 	for i, want := range l.chart.Metadata.Dependencies {
 		if slices.ContainsFunc(l.chart.Dependencies(), func(there *chart.Chart) bool {
 			return there.Name() == want.Name && (want.Version == "" || chartutil.IsCompatibleRange(want.Version, there.Metadata.Version))
 		}) {
 			continue
 		}
-		if beside, local := strings.CutPrefix(want.Repository, "file://"); local {
-			sub := c.load(path.Join(l.dir, beside))
+		why := "which is not below charts/: run helm dependency build"
+		if dir, local := strings.CutPrefix(want.Repository, "file://"); local {
+			if !path.IsAbs(dir) {
+				dir = path.Join(l.dir, dir)
+			}
+			sub := c.load(dir)
 			if sub.err == nil {
-				l.chart.AddDependency(copied(sub.chart))
 				l.used = append(l.used, sub.dir)
+				if err := l.addSubchart(sub.chart); err != nil {
+					return err
+				}
 				continue
 			}
+			if repofs.IsOutside(sub.err) {
+				why = "which was not read: " + oneLine(sub.err)
+			}
 		}
-		l.problems = append(l.problems, fleet.Remark{
+		c.problems = append(c.problems, fleet.Remark{
 			Place: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
-			Text:  fmt.Sprintf("the chart is rendered without its dependency %s %s, which is not below charts/: run helm dependency build", want.Name, want.Version),
+			Text:  fmt.Sprintf("the chart is rendered without its dependency %s %s, %s", want.Name, want.Version, why),
 		})
 	}
+	return nil
 }
 
 // line is that of a field of Chart.yaml.

@@ -2,7 +2,6 @@ package render
 
 import (
 	"bytes"
-	"context"
 	"path"
 	"strconv"
 	"strings"
@@ -37,9 +36,9 @@ func (m marks) of(want []string) Origin {
 
 // mark renders an object from templates that mark what they write. Not ok if they then give
 // something else, as some compare or cut texts.
-func (t *trace) mark(ctx context.Context, c *chart.Chart) (marks, bool) {
+func (t *trace) mark(c *chart.Chart) (marks, bool) {
 	out := marks{template: t.source(c, t.template).origin(1, nil)}
-	files, err := t.run(ctx, t.charts.marks(c), t.with(nil))
+	files, err := t.run(t.charts.marks(c), t.with(nil), true)
 	if err != nil {
 		return out, false
 	}
@@ -90,6 +89,9 @@ func (c *charts) marker(file, line string) Origin {
 	defer c.mu.Unlock()
 	i, _ := strconv.Atoi(file) // digits only
 	n, _ := strconv.Atoi(line)
+	if i >= len(c.numbered) { // a template wrote something that looks like a mark
+		return Origin{}
+	}
 	return c.numbered[i].origin(n, nil)
 }
 

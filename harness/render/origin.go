@@ -1,7 +1,6 @@
 package render
 
 import (
-	"context"
 	"slices"
 	"strings"
 
@@ -33,7 +32,7 @@ func (s *Source) Origin(o fleet.Object, field string) Origin {
 		found := o.Find(want...)
 		return Origin{File: o.File, Line: found.Line, Field: lines.Join(want[:found.Depth])}
 	}
-	return s.trace(at, o.Object).decides(context.Background(), want)
+	return s.trace(at, o.Object).decides(want)
 }
 
 // trace is that of an object. The last ones are kept: people ask for several fields of one.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/fleet"
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // planner finds out what has to be rendered, with what. Charts may make Applications, which
@@ -73,14 +74,13 @@ func (p *planner) load() {
 	for _, dir := range p.found.Charts {
 		l := p.charts.load(dir)
 		for _, beside := range l.used {
-			p.taken[p.charts.real(beside)] = true
+			p.taken[p.charts.repo.RealPath(beside)] = true
 		}
 		if l.err != nil {
 			p.found.Problems = append(p.found.Problems, fleet.Remark{Place: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)
 		}
-		p.found.Problems = append(p.found.Problems, l.problems...)
 	}
 }
 
@@ -96,12 +96,13 @@ func makesApplications(l *loaded) bool {
 
 // bare renders some of the charts that nobody names, with the values files of the command.
 func (p *planner) bare(which func(*loaded) bool) error {
-	p.free = slices.DeleteFunc(p.free, func(l *loaded) bool { return p.taken[p.charts.real(l.dir)] })
-	all, err := sets(p.Dir, p.Values)
+	p.free = slices.DeleteFunc(p.free, func(l *loaded) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
+	all, err := sets(p.charts.repo, p.Values)
 	if err != nil {
 		return err
 	}
-	if len(p.Values) > 0 && len(p.free) == 0 && len(p.names) == 0 {
+	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // and reported as that
+	if len(p.Values) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.Charts, broken) {
 		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
@@ -112,7 +113,7 @@ func (p *planner) bare(which func(*loaded) bool) error {
 		if !which(l) {
 			continue
 		}
-		p.taken[p.charts.real(l.dir)] = true
+		p.taken[p.charts.repo.RealPath(l.dir)] = true
 		for _, s := range all {
 			if err := p.with(l, s); err != nil {
 				return err
@@ -133,7 +134,7 @@ func (p *planner) forgotten() {
 		var left []string
 		for _, f := range l.chart.Raw {
 			file := path.Join(dir, f.Name)
-			if other, _ := path.Match("values?*.yaml", f.Name); other && p.files[p.charts.real(file)] == nil {
+			if other, _ := path.Match("values?*.yaml", f.Name); other && p.files[p.charts.repo.RealPath(file)] == nil {
 				left = append(left, f.Name)
 			}
 		}
@@ -162,7 +163,12 @@ func (p *planner) with(l *loaded, s set) error {
 			continue
 		}
 		v, err := p.values(file)
-		if err != nil {
+		if outside, ok := errors.AsType[*repofs.OutsideError](err); ok { // a wildcard found it
+			if problem := fleet.Unreadable(file, outside); !slices.Contains(p.found.Problems, problem) {
+				p.found.Problems = append(p.found.Problems, problem)
+			}
+			return nil
+		} else if err != nil {
 			return err
 		}
 		r.values = append(r.values, v)
@@ -194,13 +200,13 @@ func (p *planner) add(r *rendering) {
 
 // values reads a values file, once.
 func (p *planner) values(name string) (*values, error) {
-	real := p.charts.real(name)
+	real := p.charts.repo.RealPath(name)
 	if there := p.files[real]; there != nil {
 		return there, nil
 	}
-	text, err := p.charts.text(name)
+	text, err := p.charts.repo.ReadFile(name, maxValuesSize)
 	if err != nil {
-		return nil, fmt.Errorf("values file %s: %w", name, cause(err))
+		return nil, fmt.Errorf("values file %s: %w", name, err)
 	}
 	v, err := readValues(&file{name: name}, text, 1)
 	if err != nil {
@@ -213,5 +219,5 @@ func (p *planner) values(name string) (*values, error) {
 // explained says whether a problem is that a values file holds no object.
 func (p *planner) explained(problem fleet.Remark) bool {
 	file, _, _ := strings.Cut(problem.Place, ":")
-	return p.files[p.charts.real(file)] != nil
+	return p.files[p.charts.repo.RealPath(file)] != nil
 }

@@ -2,8 +2,8 @@
 // manifests, Helm charts with their values files, and the Applications of Argo CD that name
 // both. Of each field of an object it says which file and line decides it.
 //
-// Nothing is fetched. What cannot be rendered is a problem of the fleet, with its place, and ends
-// nothing else.
+// Nothing is fetched, files are read through package repofs, and templates run in a sandbox. What
+// cannot be rendered is a problem of the fleet, with its place, and ends nothing else.
 package render
 
 import (
@@ -15,10 +15,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/fleet"
+	"reckon.dev/reckon/harness/repofs"
+	"reckon.dev/reckon/harness/sandbox"
 )
 
 // Options say how charts are rendered that no Application names.
@@ -37,6 +40,11 @@ type Options struct {
 	Release string
 	// Namespace is that of objects that name none, "" for the one that their file names, or default.
 	Namespace string
+	// AllowDirs are directories outside the repository that links and dependencies may lead to.
+	AllowDirs []string
+	// Timeout is the CPU time that rendering one release may take. Zero selects a limit by the
+	// size of the chart.
+	Timeout time.Duration
 }
 
 // Source is a fleet that knows where it comes from.
@@ -58,9 +66,43 @@ type origin struct {
 }
 
 // Read reads files and directories, or standard input for "-", and renders the charts in them.
-// The error is for what was asked for wrongly, and for a fleet without a Rollout.
+// The error is for invalid arguments, and for paths without a workload. The caller must close the
+// source, or cancel ctx, to end its child processes.
 func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
-	found, err := fleet.Collect(o.Dir, paths...)
+	repo, err := repofs.New(o.Dir, o.AllowDirs...)
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range paths {
+		repo.TrustRepository(path)
+	}
+	for _, pattern := range o.Values {
+		repo.Trust(compile(pattern).fixedPart())
+	}
+	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
+	s := &Source{charts: newCharts(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]origin{}}
+	if s.Fleet, err = s.read(ctx, paths, o); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Close ends the child processes and releases the repository.
+func (s *Source) Close() {
+	s.charts.helm.Close()
+	s.charts.repo.Close()
+}
+
+// Text returns the content of a file that objects or values came from. It is empty for input that
+// cannot be read twice, such as a pipe.
+func (s *Source) Text(file string) string {
+	text, _ := s.charts.repo.ReadFile(file, fleet.MaxFileSize)
+	return string(text)
+}
+
+func (s *Source) read(ctx context.Context, paths []string, o Options) (*fleet.Fleet, error) {
+	found, err := fleet.Collect(s.charts.repo, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +110,6 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 		o.Namespace = "default"
 		found.ShareNamespaces()
 	}
-	s := &Source{charts: newCharts(o.Dir), origins: map[*unstructured.Unstructured]origin{}}
 	p := newPlanner(o, s.charts, found)
 	for {
 		planned, err := p.next()
@@ -85,12 +126,12 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 		p.take(made)
 	}
 	p.forgotten()
-	found.Problems = slices.DeleteFunc(found.Problems, p.explained)
-	s.Fleet, err = found.Fleet(o.Namespace)
+	found.Problems = append(slices.DeleteFunc(found.Problems, p.explained), s.charts.problems...)
+	f, err := found.Fleet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
 	}
-	return s, err
+	return f, err
 }
 
 // render gives what charts make, in the order of the renderings.
@@ -102,16 +143,12 @@ func (s *Source) render(ctx context.Context, all []*rendering, found *fleet.Foun
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := range next {
-				made[i], errs[i] = all[i].objects(ctx)
+				made[i], errs[i] = all[i].objects()
 			}
 		})
 	}
-	for i := range all {
-		select {
-		case next <- i:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx) // a template that never ends may hold a worker
-		}
+	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
+		next <- i
 	}
 	close(next)
 	workers.Wait()

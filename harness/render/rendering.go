@@ -1,7 +1,7 @@
 package render
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -10,10 +10,7 @@ import (
 	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
-	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
-	"helm.sh/helm/v4/pkg/engine"
 
 	"reckon.dev/reckon/harness/fleet"
 )
@@ -58,63 +55,62 @@ var able = &common.Capabilities{
 	}),
 }
 
-// prepare is the chart as Helm changes it for these values, and what templates see.
+// prepare returns the chart as Helm changes it for these values, and the values that templates
+// see. It is not limited, so call it only after the sandbox has done the same.
 func (r *rendering) prepare() (*chart.Chart, common.Values, error) {
 	c := copied(r.chart.chart)
 	config, err := merged(r.values)
 	if err != nil {
-		return nil, nil, err
+		return c, nil, err
 	}
-	if err := chartutil.ProcessDependencies(c, config); err != nil {
-		return nil, nil, err
-	}
-	// Schemas are left alone: Helm fetches those that they refer to.
-	seen, err := util.ToRenderValuesWithSchemaValidation(c, config, common.ReleaseOptions{Name: r.release, Namespace: r.namespace, Revision: 1, IsInstall: true}, able, true)
-	return c, seen, err
+	top, err := prepare(c, config, r.release, r.namespace)
+	values, _ := top["Values"].(common.Values)
+	return c, values, err
 }
 
-// run runs the templates.
-func (r *rendering) run(ctx context.Context, c *chart.Chart, seen common.Values) (map[string]string, error) {
-	if err := r.chart.exceeded.Load(); err != nil {
-		return nil, *err
+// run renders a chart in the sandbox. If prepared is set, the chart and the values come from
+// prepare.
+func (r *rendering) run(c *chart.Chart, values map[string]any, prepared bool) (map[string]string, error) {
+	if err := r.chart.usage.err(); err != nil {
+		return nil, err
 	}
-	g := &guard{ctx: ctx, memory: live()}
-	e := engine.Engine{CustomTemplateFuncs: g.functions()}
-	files, err := e.RenderWithContext(ctx, c, seen)
-	if g.exceeded != nil {
-		r.chart.exceeded.Store(&err)
-	}
-	return files, err
+	timeout := cmp.Or(r.charts.timeout, defaultTimeout(r.chart.chart))
+	job := helmJob{Release: &release{Name: r.release, Namespace: r.namespace, Chart: treeOf(c), Values: values, Prepared: prepared}}
+	files, cpu, err := r.charts.helm.Call(job, timeout)
+	return files, r.chart.usage.addCall(cpu, timeout, err)
 }
 
 // objects are what a cluster gets of the release, by template.
-func (r *rendering) objects(ctx context.Context) ([]output, error) {
-	c, seen, err := r.prepare()
+func (r *rendering) objects() ([]output, error) {
+	config, err := merged(r.values)
 	if err != nil {
 		return nil, err
 	}
-	files, err := r.run(ctx, c, seen)
+	files, err := r.run(r.chart.chart, config, false)
 	if err != nil {
-		return nil, r.failed(c, err)
+		return nil, r.failed(err)
 	}
 	var out []output
+	objects := 0
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if text := files[name]; !strings.HasSuffix(name, "NOTES.txt") && strings.TrimSpace(text) != "" {
-			out = append(out, r.output(c, name, text))
+			out = append(out, r.output(name, text))
+			objects += len(out[len(out)-1].objects)
 		}
 	}
+	r.chart.usage.addOutput(outputSize(files), objects)
 	return out, nil
 }
 
-func (r *rendering) output(c *chart.Chart, name, text string) output {
+func (r *rendering) output(name, text string) output {
 	found := fleet.Parse(name, []byte(text+"\n")) // a file may lack its last line's end
 	out := output{template: name}
 	for _, o := range found.Objects {
-		out.objects = append(out.objects, fleet.Object{Unstructured: o.Unstructured})
+		out.objects = append(out.objects, o.WithoutSource())
 	}
 	if len(found.Problems) > 0 {
 		first := found.Problems[0]
-		out.err = &templateError{r.source(c, name).name, fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
+		out.err = &templateError{r.templateFile(name), fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
 	}
 	return out
 }
@@ -122,17 +118,20 @@ func (r *rendering) output(c *chart.Chart, name, text string) output {
 // located finds the template and line in an error of Helm's engine.
 var located = regexp.MustCompile(`\(?([\w./-]+/(?:templates|charts)/[\w./-]+):(\d+)(?::\d+)?\)?:?`)
 
-// guarded finds what an error says of a guard's own call.
-var guarded = regexp.MustCompile(`executing "[^"]*" at <` + step + `>: error calling ` + step + `: `)
-
 // failed names the template as people know it.
-func (r *rendering) failed(c *chart.Chart, err error) error {
-	text := guarded.ReplaceAllString(oneLine(err), "")
+func (r *rendering) failed(err error) error {
+	text := oneLine(err)
 	if at := located.FindStringSubmatchIndex(text); at != nil {
-		place := r.source(c, text[at[2]:at[3]]).name + ":" + text[at[4]:at[5]]
+		place := r.templateFile(text[at[2]:at[3]]) + ":" + text[at[4]:at[5]]
 		return &templateError{place, strings.TrimSpace(text[at[1]:])}
 	}
 	return fmt.Errorf("%s", text)
+}
+
+// templateFile returns the file of a template that the sandbox has named.
+func (r *rendering) templateFile(template string) string {
+	c, _, _ := r.prepare() // applies the aliases of subcharts; the caller has an error already
+	return r.source(c, template).name
 }
 
 // source is the file of a template, which Helm names by its chart: "web/charts/db/templates/x.yaml".

@@ -20,24 +20,11 @@ type repository struct {
 
 // repositoryOf finds the directory with .git above a file, or else takes that in which paths start.
 func (c *charts) repositoryOf(file string) repository {
-	start, err := filepath.Abs(c.path("."))
-	at, wrong := filepath.Abs(c.path(path.Dir(file)))
-	if err != nil || wrong != nil {
+	top, ok := c.repo.GitTop(path.Dir(file))
+	if !ok {
 		return repository{root: "."}
 	}
-	for ; ; at = filepath.Dir(at) {
-		if _, err := os.Stat(filepath.Join(at, ".git")); err == nil {
-			break
-		}
-		if at == filepath.Dir(at) {
-			return repository{root: "."}
-		}
-	}
-	root, err := filepath.Rel(start, at)
-	if err != nil {
-		root = at
-	}
-	return repository{filepath.ToSlash(root), remotes(filepath.Join(at, ".git"))}
+	return repository{c.repo.Rel(top), remotes(filepath.Join(top, ".git"))}
 }
 
 // remotes are the names of the repositories from which one was cloned. Addresses are not kept:

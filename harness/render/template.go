@@ -31,10 +31,8 @@ func inserted(text []byte, all []insertion) []byte {
 
 // shape is what is known of a template's text.
 type shape struct {
-	text []byte
-	// repeated are the offsets at which loops and named templates begin.
-	repeated []int
-	written  []*parse.TextNode
+	text    []byte
+	written []*parse.TextNode
 }
 
 // shapeOf parses a template. One that cannot be parsed has no shape: Helm will say why.
@@ -45,10 +43,7 @@ func shapeOf(text []byte) shape {
 	if _, err := tree.Parse(string(text), "", "", all); err != nil {
 		return s
 	}
-	for name, t := range all {
-		if name != tree.Name {
-			s.repeated = append(s.repeated, int(t.Root.Pos))
-		}
+	for _, t := range all {
 		s.add(t.Root)
 	}
 	return s
@@ -69,24 +64,10 @@ func (s *shape) add(list *parse.ListNode) {
 			s.add(n.List)
 			s.add(n.ElseList)
 		case *parse.RangeNode:
-			s.repeated = append(s.repeated, int(n.List.Pos))
 			s.add(n.List)
 			s.add(n.ElseList)
 		}
 	}
-}
-
-// guarded is the template with a call of step in each loop and named template.
-func (s shape) guarded() []byte {
-	var steps []insertion
-	for _, at := range s.repeated {
-		call := "{{" + step + "}}"
-		if bytes.HasPrefix(s.text[at:], []byte("{{- ")) { // which trims what is before it, and so before this
-			call = "{{- " + step + "}}"
-		}
-		steps = append(steps, insertion{at, call})
-	}
-	return inserted(s.text, steps)
 }
 
 // field finds the begin of a line that has a field of an object.

@@ -8,27 +8,25 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestGuardsAndMarksChangeNothing: a template says the same with a guard in its loops, and with
-// marks once they are taken out.
-func TestGuardsAndMarksChangeNothing(t *testing.T) {
+// A marked template has the same output once the marks are removed.
+func TestMarksChangeNothing(t *testing.T) {
 	t.Parallel()
 	pieces := []string{
 		"\n", "  ", "a: 1\n", "- b:\n", "text", "{{ . }}", "{{- . }}", "{{ . -}}", "{{- . -}}", "{{- /* a: range */ -}}", "{{ `range }}` }}", "{{/* c */}}",
 		"{{ range list }}", "{{- range list }}", "{{ range list -}}", "{{- range list -}}", "{{ if . }}", "{{- if . -}}", "{{ with . -}}", "{{ else }}", "{{- else -}}", "{{ end }}", "{{- end }}", "{{ end -}}", "{{- end -}}",
 	}
-	run := func(text string) (string, bool) {
-		steps := 0
-		parsed, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return []int{1, 2} }, step: func() string { steps++; return "" }}).Parse(text)
+	run := func(text string) string {
+		parsed, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return []int{1, 2} }}).Parse(text)
 		if err != nil {
-			return "", false
+			return ""
 		}
 		var out strings.Builder
 		if err := parsed.Execute(&out, "v"); err != nil {
 			t.Fatal(err)
 		}
-		return out.String(), steps > 0
+		return out.String()
 	}
-	looped := 0
+	marked := 0
 	rapid.Check(t, func(t *rapid.T) {
 		text := strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 12).Draw(t, "pieces"), "")
 		// An end for what is open, and no more.
@@ -37,20 +35,16 @@ func TestGuardsAndMarksChangeNothing(t *testing.T) {
 		if _, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return nil }}).Parse(text); err != nil {
 			return
 		}
-		want, _ := run(text)
-		s := shapeOf([]byte(text))
-		got, stepped := run(string(s.guarded()))
+		want, withMarks := run(text), string(shapeOf([]byte(text)).marked(1))
+		got := run(withMarks)
+		if mark.ReplaceAllString(got, "") != want {
+			t.Fatalf("%q marked as %q is %q, want %q", text, withMarks, got, want)
+		}
 		if got != want {
-			t.Fatalf("%q guarded as %q is %q, want %q", text, s.guarded(), got, want)
-		}
-		if stepped {
-			looped++
-		}
-		if got, _ := run(string(s.marked(1))); mark.ReplaceAllString(got, "") != want {
-			t.Fatalf("%q marked as %q is %q, want %q", text, s.marked(1), got, want)
+			marked++
 		}
 	})
-	if looped == 0 {
-		t.Error("no loop was entered")
+	if marked == 0 {
+		t.Error("no output had a mark")
 	}
 }

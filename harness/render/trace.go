@@ -1,7 +1,6 @@
 package render
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,13 +22,13 @@ type trace struct {
 
 	once     sync.Once
 	prepared *chart.Chart
-	seen     common.Values // by templates
+	seen     common.Values // the values that templates see
 	lines    marks
 	// within is the chart below the release's that has the template, by the names of its values.
 	within []string
 }
 
-func (t *trace) begin(ctx context.Context) {
+func (t *trace) begin() {
 	whole, seen, err := t.prepare()
 	if err != nil {
 		return // it was rendered before
@@ -39,26 +38,26 @@ func (t *trace) begin(ctx context.Context) {
 	t.within = strings.Split(above, "/charts/")[1:]
 	var ok bool
 	for _, t.prepared = range []*chart.Chart{only(whole, t.template), whole} {
-		if t.lines, ok = t.mark(ctx, t.prepared); ok {
+		if t.lines, ok = t.mark(t.prepared); ok {
 			return
 		}
 	}
 }
 
 // decides says where a field comes from.
-func (t *trace) decides(ctx context.Context, want []string) Origin {
-	t.once.Do(func() { t.begin(ctx) })
+func (t *trace) decides(want []string) Origin {
+	t.once.Do(t.begin)
 	there := len(want)
 	for ; there > 0; there-- {
 		if _, ok := at(t.object, want[:there]); ok {
 			break
 		}
 	}
-	if from, depth := t.copied(ctx, want[:there]); from != nil {
+	if from, depth := t.copied(want[:there]); from != nil {
 		found, _ := t.written(slices.Concat(from, want[depth:]), len(from))
 		return found
 	}
-	return t.last(t.made(ctx, want), t.lines.of(want[:there]))
+	return t.last(t.made(want), t.lines.of(want[:there]))
 }
 
 // last is where the last one of some paths was written, or else something else.
@@ -87,22 +86,22 @@ func (t *trace) last(paths [][]string, none Origin) Origin {
 
 // copied finds the values that a field is copied from, or one around it, which is as deep as
 // said. Larger ones are asked first: many values are 2, few are the same list.
-func (t *trace) copied(ctx context.Context, want []string) ([]string, int) {
+func (t *trace) copied(want []string) ([]string, int) {
 	for depth := len(want); depth > 0; depth-- {
 		if v, _ := at(t.object, want[:depth]); size(v) > 1 {
-			if from := t.equal(ctx, want[:depth], v); from != nil {
+			if from := t.equal(want[:depth], v); from != nil {
 				return from, depth
 			}
 		}
 	}
 	if v, _ := at(t.object, want); len(want) > 0 && size(v) <= 1 {
-		return t.equal(ctx, want, v), len(want)
+		return t.equal(want, v), len(want)
 	}
 	return nil, 0
 }
 
 // equal finds the values that are equal to a field and change it.
-func (t *trace) equal(ctx context.Context, want []string, v any) []string {
+func (t *trace) equal(want []string, v any) []string {
 	var same [][]string
 	t.each(func(path []string, value any) {
 		if equal(v, value) {
@@ -111,7 +110,7 @@ func (t *trace) equal(ctx context.Context, want []string, v any) []string {
 	})
 	slices.SortStableFunc(same, func(a, b []string) int { return alike(b, want) - alike(a, want) })
 	for _, path := range same {
-		if len(t.changing(ctx, want, [][]string{path})) > 0 {
+		if len(t.changing(want, [][]string{path})) > 0 {
 			return path
 		}
 	}
@@ -128,7 +127,7 @@ func alike(a, b []string) int {
 }
 
 // made finds the values that a field is made of, or that make a template leave it out.
-func (t *trace) made(ctx context.Context, want []string) [][]string {
+func (t *trace) made(want []string) [][]string {
 	_, there := at(t.object, want)
 	var plain, switches [][]string
 	t.each(func(path []string, value any) {
@@ -141,10 +140,10 @@ func (t *trace) made(ctx context.Context, want []string) [][]string {
 			plain = append(plain, path)
 		}
 	})
-	if out := t.changing(ctx, want, plain); len(out) > 0 {
+	if out := t.changing(want, plain); len(out) > 0 {
 		return out
 	}
-	return t.changing(ctx, want, switches)
+	return t.changing(want, switches)
 }
 
 // maxTests bounds how often a chart is rendered for one question.
@@ -152,7 +151,7 @@ const maxTests = 300
 
 // changing are the paths of which each changes a field by itself. What is known of a line of a
 // template holds for all releases.
-func (t *trace) changing(ctx context.Context, want []string, paths [][]string) [][]string {
+func (t *trace) changing(want []string, paths [][]string) [][]string {
 	line := t.lines.of(want)
 	name := func(path []string) string {
 		return fmt.Sprintf("%s:%d %q %q", line.File, line.Line, want, path[len(t.within):])
@@ -170,7 +169,7 @@ func (t *trace) changing(ctx context.Context, want []string, paths [][]string) [
 			return
 		}
 		tests++
-		result := t.test(ctx, want, paths)
+		result := t.test(want, paths)
 		if result == unchanged || len(paths) == 1 {
 			for _, path := range paths {
 				t.charts.learn(name(path), result == changed)
@@ -208,8 +207,8 @@ const (
 )
 
 // test renders the object with other values at some paths.
-func (t *trace) test(ctx context.Context, want []string, paths [][]string) int {
-	files, err := t.run(ctx, t.prepared, t.with(paths))
+func (t *trace) test(want []string, paths [][]string) int {
+	files, err := t.run(t.prepared, t.with(paths), true)
 	if err != nil {
 		return lost
 	}
@@ -229,14 +228,12 @@ func (t *trace) test(ctx context.Context, want []string, paths [][]string) int {
 }
 
 // with is what templates see when the values at some paths are others.
-func (t *trace) with(paths [][]string) common.Values {
-	values := cloned(t.seen["Values"])
+func (t *trace) with(paths [][]string) map[string]any {
+	values := cloned(t.seen)
 	for _, path := range paths {
 		values = with(values, path, other)
 	}
-	seen := maps.Clone(t.seen)
-	seen["Values"] = values
-	return seen
+	return values.(map[string]any)
 }
 
 // each visits the values that the template sees, by name.
@@ -257,7 +254,7 @@ func (t *trace) each(visit func(path []string, value any)) {
 			}
 		}
 	}
-	values := cloned(t.seen["Values"])
+	values := cloned(t.seen)
 	if value, ok := at(values, t.within); ok {
 		below(t.within, value)
 	}

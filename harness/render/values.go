@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -17,6 +15,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
 	"reckon.dev/reckon/harness/lines"
+	"reckon.dev/reckon/harness/repofs"
 )
 
 // values are what one file says, or one part of an Application.
@@ -82,6 +81,7 @@ type pattern struct {
 }
 
 func compile(text string) pattern {
+	text = filepath.ToSlash(filepath.Clean(text))
 	p := pattern{text: text}
 	var out strings.Builder
 	from, stars := 0, 0
@@ -102,64 +102,76 @@ func compile(text string) pattern {
 	return p
 }
 
+// fixedPart returns the file that a pattern without wildcards names, or else the directory before
+// the first wildcard.
+func (p pattern) fixedPart() string {
+	if at := wildcard.FindStringIndex(p.text); at != nil {
+		return path.Dir(p.text[:at[0]] + "x")
+	}
+	return p.text
+}
+
 // files are those that fit a pattern, by name, each with what the wildcards stand for.
-func (p pattern) files(root string) ([]set, error) {
+func (p pattern) files(repo *repofs.FS) ([]set, error) {
 	if len(p.groups) == 0 {
 		return []set{{files: []string{p.text}}}, nil
 	}
-	above := path.Dir(p.text[:wildcard.FindStringIndex(p.text)[0]] + "x")
-	at := above
-	if !filepath.IsAbs(above) {
-		at = filepath.Join(root, above)
-	}
-	if target, err := filepath.EvalSymlinks(at); err == nil {
-		at = target // a walk follows no link, not even the one that it begins with
-	}
-	var out []set
-	err := filepath.WalkDir(at, func(file string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if entry.IsDir() {
-			if file != at && strings.HasPrefix(entry.Name(), ".") {
-				return fs.SkipDir
-			}
-			return nil
-		}
-		below, err := filepath.Rel(at, file)
-		if err != nil {
-			return err
-		}
-		name := path.Join(above, filepath.ToSlash(below))
-		found := p.fits.FindStringSubmatch(name)
-		if found == nil {
-			return nil
-		}
-		names := map[string]string{}
-		for i, group := range p.groups {
-			if there, twice := names[group]; twice && there != found[i+1] {
-				return nil
-			}
-			names[group] = found[i+1]
-		}
-		out = append(out, set{names: names, files: []string{name}, matched: []string{name}})
-		return nil
-	})
+	out, err := p.search(repo, p.fixedPart())
 	if err == nil && len(out) == 0 {
 		err = fmt.Errorf("no file fits")
 	}
 	return out, err
 }
 
+// search returns the matches below a directory. It skips hidden and linked directories.
+func (p pattern) search(repo *repofs.FS, dir string) ([]set, error) {
+	entries, err := repo.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var out []set
+	for _, entry := range entries {
+		name := path.Join(dir, entry.Name())
+		if !entry.IsDir() {
+			if names, ok := p.match(name); ok {
+				out = append(out, set{names: names, files: []string{name}, matched: []string{name}})
+			}
+		} else if !strings.HasPrefix(entry.Name(), ".") {
+			below, err := p.search(repo, name)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, below...)
+		}
+	}
+	return out, nil
+}
+
+// match returns the text that each wildcard stands for in a file name.
+func (p pattern) match(file string) (names map[string]string, ok bool) {
+	found := p.fits.FindStringSubmatch(file)
+	if found == nil {
+		return nil, false
+	}
+	names = map[string]string{}
+	for i, group := range p.groups {
+		if there, twice := names[group]; twice && there != found[i+1] {
+			return nil, false
+		}
+		names[group] = found[i+1]
+	}
+	return names, true
+}
+
 // sets are what the values files of a command make: one set, or one for each thing that the
 // wildcards stand for. Files of patterns belong together where they stand for the same.
-func sets(root string, given []string) ([]set, error) {
+func sets(repo *repofs.FS, given []string) ([]set, error) {
 	all := []set{{}}
 	for _, text := range given {
-		p := compile(filepath.ToSlash(filepath.Clean(text)))
-		found, err := p.files(root)
+		p := compile(text)
+		found, err := p.files(repo)
 		if err != nil {
-			return nil, fmt.Errorf("values file %s: %w", text, cause(err))
+			return nil, fmt.Errorf("values file %s: %w", text, err)
 		}
 		all = joined(all, found)
 	}
@@ -235,12 +247,4 @@ func (s set) name() string {
 		}
 	}
 	return strings.Join(out, "-")
-}
-
-// cause is an error without its path, which is said where it was asked for.
-func cause(err error) error {
-	if failed, ok := err.(*os.PathError); ok {
-		return failed.Err
-	}
-	return err
 }

@@ -3,65 +3,94 @@ package render
 import (
 	"bytes"
 	"fmt"
-	"os"
+	"io/fs"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	"helm.sh/helm/v4/pkg/ignore"
+
+	"reckon.dev/reckon/harness/bounded"
+	"reckon.dev/reckon/harness/repofs"
 )
 
-// walk reads the files of a chart but for its subcharts. Helm's own loader follows links in
-// circles.
+// walk reads the files of a chart, except for its subcharts. Helm's own loader follows links in
+// circles and out of the repository.
 type walk struct {
-	dir    string
-	rules  *ignore.Rules
-	budget int64
-	above  []string // directories on the way, without links
-	found  []*archive.BufferedFile
+	repo    *repofs.FS
+	dir     string
+	rules   *ignore.Rules
+	size    int64
+	entries int
+	above   []string // the real paths of the directories being read
+	found   []*archive.BufferedFile
 }
 
-// maxFiles bounds a chart: one at the top of a repository has all that is there.
-const maxFiles = 10_000
-
+// files reads a directory of the chart. The name is relative to the chart.
 func (w *walk) files(name string) error {
-	real, err := filepath.EvalSymlinks(filepath.Join(w.dir, name))
-	if err != nil || slices.Contains(w.above, real) {
-		return err
+	dir := path.Join(w.dir, name)
+	real := w.repo.RealPath(dir)
+	if slices.Contains(w.above, real) {
+		return nil
 	}
 	w.above = append(w.above, real)
 	defer func() { w.above = w.above[:len(w.above)-1] }()
-	entries, err := os.ReadDir(real)
+	entries, err := w.repo.ReadDir(dir)
 	if err != nil {
-		return err
+		return fileError(dir, err)
 	}
 	for _, entry := range entries {
-		at := path.Join(name, entry.Name())
-		info, err := os.Stat(filepath.Join(real, entry.Name()))
-		switch {
-		case err != nil:
-			return err
-		case at == subcharts || w.rules.Ignore(at, info):
-		case info.IsDir() && !strings.HasPrefix(entry.Name(), "."):
-			err = w.files(at)
-		case info.Mode().IsRegular():
-			err = w.file(at, filepath.Join(real, entry.Name()), info)
-		}
-		if err != nil {
+		if err := w.visit(path.Join(name, entry.Name()), entry); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *walk) file(name, at string, info os.FileInfo) error {
-	w.budget -= info.Size()
-	if w.budget < 0 || len(w.found) == maxFiles {
-		return fmt.Errorf("the chart has more than %d files or %d MB: name in .helmignore what does not belong to it", maxFiles, archive.MaxDecompressedChartSize>>20)
+func (w *walk) visit(name string, entry fs.DirEntry) error {
+	file := path.Join(w.dir, name)
+	info, err := w.repo.Stat(file)
+	if err != nil {
+		// A rule of .helmignore for a file or for a directory excludes a link that is not followed.
+		if w.rules.Ignore(name, unfollowed{isDir: false}) || w.rules.Ignore(name, unfollowed{isDir: true}) {
+			return nil
+		}
+		return fileError(file, err)
 	}
-	text, err := os.ReadFile(at)
+	if name == subcharts || w.rules.Ignore(name, info) || info.IsDir() && strings.HasPrefix(entry.Name(), ".") {
+		return nil
+	}
+	if w.entries, w.size = w.entries+1, w.size+info.Size(); w.entries > maxChartFiles || w.size > maxChartSize {
+		return fmt.Errorf("it exceeds the limit of %d files or %d MiB; list what is not part of the chart in .helmignore", maxChartFiles, maxChartSize>>20)
+	}
+	if info.IsDir() {
+		return w.files(name)
+	}
+	if !info.Mode().IsRegular() {
+		return nil
+	}
+	limit := bounded.Size(maxChartSize)
+	if slices.Contains(parsedFiles, name) {
+		limit = maxValuesSize
+	}
+	text, err := w.repo.ReadFile(file, limit)
+	if err != nil {
+		return fileError(file, err)
+	}
 	w.found = append(w.found, &archive.BufferedFile{Name: name, ModTime: info.ModTime(), Data: bytes.TrimPrefix(text, []byte("\ufeff"))})
-	return err
+	return nil
 }
+
+// parsedFiles are the files that Helm parses as YAML when it loads a chart.
+var parsedFiles = []string{chartFile, valuesFile, "Chart.lock", "requirements.yaml", "requirements.lock"}
+
+// unfollowed describes a link with an unknown target to Helm's ignore rules, which call only IsDir.
+type unfollowed struct {
+	fs.FileInfo
+	isDir bool
+}
+
+func (u unfollowed) IsDir() bool { return u.isDir }
+
+func fileError(name string, err error) error { return fmt.Errorf("%s: %w", name, err) }

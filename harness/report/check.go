@@ -38,7 +38,7 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.Rollout, f.When, f.Accepted))
 		}
 	}
-	for _, n := range r.Notes {
+	for _, n := range r.AllNotes() {
 		t.paragraph("note: ", n)
 	}
 	told := slices.Concat(r.Failing(), r.Aside)

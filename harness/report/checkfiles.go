@@ -31,7 +31,7 @@ func CheckMarkdown(w io.Writer, r *findings.Report) error {
 		markdownCauses(&b, fmt.Sprintf("Gone since %s", c.From), c.Gone)
 		markdownEdited(&b, c)
 	}
-	for _, n := range r.Notes {
+	for _, n := range r.AllNotes() {
 		fmt.Fprintf(&b, "\n- Note: %s\n", md(n))
 	}
 	_, err := io.WriteString(w, b.String())
@@ -130,13 +130,19 @@ func told(found []findings.Finding) []string {
 func Annotations(w io.Writer, r *findings.Report) error {
 	value := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
-	for _, a := range findings.Alerts(r.Failing()) {
-		if _, err := fmt.Fprintf(w, "::error file=%s,line=%d,title=%s::%s\n",
-			property.Replace(a.Decided.File), a.Decided.Line, property.Replace("reckon "+a.Situation), value.Replace(visible(alerted(a)))); err != nil {
-			return err
-		}
+	var b strings.Builder
+	annotate := func(level string, at findings.Place, title, message string) {
+		fmt.Fprintf(&b, "::%s file=%s,line=%d,title=%s::%s\n",
+			level, property.Replace(visible(at.File)), at.Line, property.Replace(title), value.Replace(visible(message)))
 	}
-	return nil
+	for _, a := range findings.Alerts(r.Failing()) {
+		annotate("error", a.Decided, "reckon "+a.Situation, alerted(a))
+	}
+	for _, warning := range r.Warnings {
+		annotate("warning", warning.Place, "reckon", warning.Text)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
 }
 
 // alerted is the message at a line.

@@ -118,7 +118,20 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err != nil {
 		return scenario.Refuse(Param, "%v", err)
 	}
-	return take(params, f, ro, given)
+	notes, err := fleet.Review(f.Problems)
+	if err != nil {
+		return scenario.Refuse(Param, "%v", err)
+	}
+	if err := take(params, f, ro, given); err != nil {
+		return err
+	}
+	used := []fleet.Object{ro}
+	if scaler := f.Scaler(ro); scaler != nil {
+		used = append(used, scaler.Object)
+	}
+	read := holder.Source().Subject
+	read.Notes = slices.Concat(read.Notes, fleet.FieldNotes(used...), notes)
+	return nil
 }
 
 // Take is Load for a Rollout that stands on a cluster, and is the only one of a fleet.

@@ -160,6 +160,10 @@ func find(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	notes, err := fleet.Review(all.Problems)
+	if err != nil {
+		return nil, err
+	}
 	var names []string
 	var found []fleet.Object
 	for _, o := range all.Objects {
@@ -179,7 +183,13 @@ func find(kind, named, dir string) (*Manifest, error) {
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
 	}
-	return Read(found[0], fleet.Mapping(found[0].Object, "spec", "template"), append(all.Objects, all.Keda...))
+	m, err := Read(found[0], fleet.Mapping(found[0].Object, "spec", "template"), append(all.Objects, all.Keda...))
+	if err != nil {
+		return nil, err
+	}
+	used := slices.Compact([]fleet.Object{m.From("limit"), m.object, m.From("maxReplicas")})
+	m.Notes = slices.Concat(m.Notes, fleet.FieldNotes(used...), notes)
+	return m, nil
 }
 
 // Fill sets the parameters that nobody gave, and returns their places in the manifest.
@@ -340,6 +350,7 @@ func (m *Manifest) autoscaler() error {
 		}
 		m.set("minReplicas", s.LeastAt+" of "+by, least)
 		m.set("maxReplicas", s.MostAt+" of "+by, s.Most)
+		m.from["maxReplicas"] = o
 		if fleet.Mapping(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
 			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
 			return nil
