@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/fleet"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/plan"
@@ -137,7 +138,7 @@ func (f *searchFlags) checkFile() error {
 		return nil
 	}
 	if info.Mode().IsRegular() {
-		if text, err := os.ReadFile(f.file); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(foundSummary))) {
+		if text, err := bounded.ReadFile(f.file, 16*bounded.MiB); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(foundSummary))) {
 			return nil
 		}
 	}

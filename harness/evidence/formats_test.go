@@ -73,6 +73,7 @@ func TestGaugeExports(t *testing.T) {
 		"quoted sep":          {text: "\"sep=;\"\r\n" + semicolons},
 		"Timestamp":           {text: strings.Replace(plain, "Time", "Timestamp", 1)},
 		"Zeit":                {text: "Verbindungen;;;\n" + strings.Replace(semicolons, "Time", "Zeit", 1)},
+		"slashes in dates":    {text: strings.ReplaceAll(plain, "2026-03-01", "2026/03/01")},
 		"CR alone":            {text: strings.ReplaceAll(plain, "\n", "\r")},
 		"empty last column":   {text: strings.ReplaceAll(plain, "\n", ",\n") + ","},
 		"row numbers first":   {text: "Row," + strings.ReplaceAll(plain, "\n", "\n7,"), note: `"Row" is not a pod`},

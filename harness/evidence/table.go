@@ -62,7 +62,7 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || n < 0 || n > mostConnections || n != math.Trunc(n) {
-		return fmt.Errorf("%q is no number of connections: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"", text)
+		return fmt.Errorf("%q is no number of connections, in the series %q: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"", text, id.pod)
 	}
 	if b.filled[id][at] {
 		return fmt.Errorf("pod %q has two values for the same time, expected one series for each pod: query sum by (pod) (pilot_xds) on a single Prometheus replica", id.pod)
@@ -178,7 +178,7 @@ func parseSeriesName(name string) seriesID {
 func (b *tableBuilder) readCSV(f File) error {
 	h, ok := findGaugeHeader(f.Text)
 	if !ok {
-		return fmt.Errorf("%s: no header row with a time column; the file starts with %s", f.Name, f.firstLine())
+		return fmt.Errorf("%s: expected JSON, or CSV with a header row and a time column; the file starts with %s", f.Name, f.firstLine())
 	}
 	b.pointMayGroup = h.separator == ';'
 	ids, isAggregate := make([]seriesID, len(h.names)), make([]bool, len(h.names))
@@ -219,7 +219,7 @@ func millis(text string) (int64, error) {
 		}
 		return n, nil
 	}
-	for _, layout := range []string{time.DateTime, time.RFC3339, "2006-01-02T15:04:05"} {
+	for _, layout := range []string{time.DateTime, time.RFC3339, "2006-01-02T15:04:05", "2006/01/02 15:04:05"} {
 		if t, err := time.Parse(layout, text); err == nil {
 			return t.UnixMilli(), nil
 		}
