@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/filelock"
 )
@@ -83,6 +84,9 @@ func (j *Journal) end() error {
 	return err
 }
 
+// maxJournalSize is far above the few API objects of at most 1.5 MiB that a journal holds.
+const maxJournalSize = 64 * bounded.MiB
+
 // Journals are those of a cluster that drills left.
 func Journals(dir, cluster string) ([]*Journal, error) {
 	files, err := filepath.Glob(filepath.Join(dir, cluster, "*.json"))
@@ -91,7 +95,7 @@ func Journals(dir, cluster string) ([]*Journal, error) {
 	}
 	var out []*Journal
 	for _, path := range files {
-		raw, err := os.ReadFile(path)
+		raw, err := bounded.ReadFile(path, maxJournalSize)
 		if err != nil {
 			return nil, err
 		}

@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/bounded"
 	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/strict"
 )
@@ -85,7 +85,7 @@ func Refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(form
 
 // read reads the entries of the file. None is there before the first was written.
 func read(path string) ([]Cluster, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadPath(path, strict.MaxSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
