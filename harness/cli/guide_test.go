@@ -168,6 +168,9 @@ func (g *guide) watchRollback() {
 	c.await("watching shop/checkout")
 	g.edit("kubectl-rollout", setImage("1"))
 	g.finish(c, 0, "found Argo Rollouts v1.8.2 in Deployment argo-rollouts/argo-rollouts", "roll back", "AS PREDICTED", "pods simulated by kwok", "log was not recorded")
+	if notes := strings.Join(g.lastVerdict().Notes, "\n"); strings.Contains(notes, "based on the status of ReplicaSets") {
+		g.t.Errorf("the watch did not use the pods: %s", notes)
+	}
 	if weights := g.exposures(); !slices.Contains(weights, "100") {
 		g.t.Errorf("weights while pods were missing: %v", weights)
 	}

@@ -94,7 +94,7 @@ func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.
 		return err
 	}
 	if output == roleOutput {
-		return a.printRBAC(f.rbac, append(staged.Rights(d.Namespace, d.Name, d.Script), d.ControllerRights(f.rbac.controllerNamespace)...))
+		return a.printRBAC(f.rbac, slices.Concat(staged.Rights(d.Namespace, d.Name, d.Script), d.OptionalRights(), d.ControllerRights(f.rbac.controllerNamespace)))
 	}
 	if d.Site, d.Version, err = a.site(ctx, f.yoursFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
 		return err

@@ -30,6 +30,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -232,6 +233,23 @@ func (s *shop) grant(args ...string) {
 	c := s.here().start(append(args, "-o", "role", "--subject", "serviceaccount:"+s.namespace+":reckon")...)
 	c.exits(0)
 	s.apply(c.stdout.String())
+}
+
+// revokePods makes the namespace's Roles like those of releases that did not read pods.
+func (s *shop) revokePods() {
+	s.t.Helper()
+	var roles rbacv1.RoleList
+	if err := s.client.List(s.t.Context(), &roles, client.InNamespace(s.namespace)); err != nil {
+		s.t.Fatal(err)
+	}
+	for _, role := range roles.Items {
+		for i, rule := range role.Rules {
+			role.Rules[i].Resources = slices.DeleteFunc(rule.Resources, func(name string) bool { return name == "pods" })
+		}
+		if err := s.client.Update(s.t.Context(), &role); err != nil {
+			s.t.Fatal(err)
+		}
+	}
 }
 
 // here is the place of the shop's own test.

@@ -34,7 +34,7 @@ type watchFlags struct {
 func (f *watchFlags) rights() []trust.Right {
 	site := witness.Site{Namespace: f.namespace}
 	if !f.all {
-		return append(staged.ReadRights(site), site.ControllerRights(f.rbac.controllerNamespace)...)
+		return slices.Concat(staged.ReadRights(site), site.OptionalRights(), site.ControllerRights(f.rbac.controllerNamespace))
 	}
 	site.Controller = &witness.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
 	return staged.ReadRights(site)

@@ -79,6 +79,7 @@ func (s *shop) play(name, hash string, flags ...string) *command {
 func (s *shop) trusted(tier string, command ...string) {
 	s.t.Helper()
 	s.grant(command...)
+	s.revokePods() // reading pods is optional; the guide's test has that permission
 	s.start("trust", "-n", s.namespace, "--tier", tier).exits(0)
 }
 

@@ -39,6 +39,7 @@ type needed struct {
 
 var (
 	replicaSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "replicasets"}
+	pods        = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
 )
 
@@ -55,7 +56,7 @@ func (s Site) needs() []needed {
 		out = append(out, needed{gvr, s.Namespace, false})
 	}
 	if s.Controller != nil {
-		out = append(out, needed{schema.GroupVersionResource{Version: "v1", Resource: "pods"}, s.Namespace, true})
+		out = append(out, needed{pods, s.Namespace, true})
 		if s.Controller.Namespace != s.Namespace {
 			out = append(out, needed{deployments, s.Controller.Namespace, true})
 		}
@@ -78,9 +79,26 @@ func (s Site) Rights() []trust.Right {
 	return out
 }
 
+// optional returns resources that make results more exact, but that no command requires.
+func (s Site) optional() []needed {
+	if s.Controller != nil { // pods are required then
+		return nil
+	}
+	return []needed{{pods, s.Namespace, false}}
+}
+
+// OptionalRights returns permissions that belong in a new Role, but may be missing from an old one.
+func (s Site) OptionalRights() []trust.Right {
+	var out []trust.Right
+	for _, n := range s.optional() {
+		out = append(out, n.right())
+	}
+	return out
+}
+
 // choose says what can be recorded, and why the rest cannot.
 func (s Site) choose(ctx context.Context) ([]record.Resource, map[string]string, error) {
-	lacks, err := s.Access.Missing(ctx, s.Rights())
+	lacks, err := s.Access.Missing(ctx, append(s.Rights(), s.OptionalRights()...))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -98,7 +116,7 @@ func (s Site) choose(ctx context.Context) ([]record.Resource, map[string]string,
 	}
 	var out []record.Resource
 	unseen := map[string]string{}
-	for _, n := range s.needs() {
+	for _, n := range append(s.needs(), s.optional()...) {
 		name := n.GroupResource().String()
 		served, err := kube.Discovery().ServerResourcesForGroupVersion(n.GroupVersion().String())
 		there := err == nil && slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == n.Resource })
