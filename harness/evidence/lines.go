@@ -21,7 +21,7 @@ type line struct {
 	Time               time.Time
 	Msg                string
 	Namespace, Rollout string
-	Reason             string
+	Reason             string `json:"event_reason"`
 	text               string
 }
 
@@ -164,6 +164,10 @@ func parseJSON(raw json.RawMessage, outer time.Time, depth int) (out []line) {
 			out = append(out, parseJSON(item, outer, depth+1)...)
 		}
 	case '{':
+		if l := (line{}); json.Unmarshal(raw, &l) == nil && l.Msg != "" && !l.Time.IsZero() && bytes.IndexByte(raw, '\n') < 0 {
+			l.text = string(raw) // the controller's own format, which needs no search
+			return []line{l}
+		}
 		var fields map[string]json.RawMessage
 		err = json.Unmarshal(raw, &fields)
 		out = parseObject(raw, fields, outer, depth)
