@@ -8,18 +8,10 @@ import (
 	"reckon.dev/reckon/harness/fleet"
 )
 
-// warnings returns the unknown and duplicated fields of the workloads and of their autoscalers and
+// warnings returns the unknown and duplicated fields of workloads, autoscalers and
 // PodDisruptionBudgets. Objects that share a line of a chart share one warning.
 func (w *writer) warnings(f *fleet.Fleet) []findings.Warning {
-	var objects []fleet.Object
-	seen := map[fleet.Object]bool{}
-	for _, workload := range slices.Concat(f.Rollouts, f.Twins, f.Workloads) {
-		for _, o := range append([]fleet.Object{workload}, f.Beside(workload)...) {
-			if !seen[o] {
-				seen[o], objects = true, append(objects, o)
-			}
-		}
-	}
+	objects := slices.Concat(f.Rollouts, f.Twins, f.Workloads, f.Companions)
 	found := make([][]findings.Warning, len(objects))
 	each(len(objects), func(i int) {
 		for _, field := range objects[i].FieldWarnings() {

@@ -151,7 +151,7 @@ func (f *checkFlags) places(paths []string) error {
 
 // report reads the fleet, asks, and sets apart what is accepted.
 func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
-	known, err := readBaseline(f.baseline)
+	known, err := atOnce(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
 	if err != nil {
 		return nil, usage(err)
 	}

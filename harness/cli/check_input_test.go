@@ -173,14 +173,19 @@ func TestCheckNeverPrintsContentFromOutside(t *testing.T) {
 }
 
 func TestManifestInput(t *testing.T) {
-	const autoscaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: pay, namespace: shop}\nspec:\n\tmaxReplicas: 20\n"
+	const autoscaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: pay, namespace: shop}\nspec:\n"
+	const target = "  scaleTargetRef: {kind: Rollout, name: pay}\n"
 	deployment, err := os.ReadFile("../../manifests/examples/web.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
 	if err := errors.Join(writeTree(".", map[string]string{
-		"unsafe.yaml": unsafeRollout, "broken.yaml": unsafeRollout + autoscaler, "piped/ok.yaml": safeRollout, "large.yaml": "",
+		"unsafe.yaml": unsafeRollout, "broken.yaml": unsafeRollout + autoscaler + "\tmaxReplicas: 20\n", "piped/ok.yaml": safeRollout, "large.yaml": "",
+		"no-target.yaml":        safeRollout + autoscaler + "  maxReplicas: 20\n",
+		"no-maximum.yaml":       safeRollout + autoscaler + target,
+		"no-namespace.yaml":     safeRollout + strings.Replace(autoscaler, ", namespace: shop", "", 1) + target + "  maxReplicas: 20\n",
+		"services":              "-> " + t.TempDir(),
 		"misspelt.yaml":         strings.Replace(safeRollout, "replicas:", "replica:", 1),
 		"web/web.yaml":          string(deployment),
 		"web/pdb.yaml":          "spec: {minAvailable: 1,,}\n",
@@ -204,6 +209,11 @@ func TestManifestInput(t *testing.T) {
 		"predict eviction --deployment web":             {cli.ExitUsage, "pdb.yaml:1: yaml: "},
 		"predict eviction --deployment web.yaml":        {cli.ExitPass, "unknown field spec.replica"},
 		"predict rollout --rollout misspelt.yaml":       {cli.ExitPass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
+		"predict rollout --rollout no-target.yaml":      {cli.ExitPass, "so this autoscaler is ignored"},
+		"predict rollout --rollout no-maximum.yaml":     {cli.ExitUsage, "spec.maxReplicas: expected a number"},
+		"predict rollout --rollout no-namespace.yaml":   {cli.ExitPass, "replicas are 20"},
+		"check no-target.yaml":                          {cli.ExitPass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
+		"check chart --values services/*/values.yaml":   {cli.ExitUsage, "leads out of the repository"},
 		"check misspelt.yaml":                           {cli.ExitPass, `note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
 		"check misspelt.yaml -o github":                 {cli.ExitPass, "::warning file=misspelt.yaml,line=5,"},
 		"check chart":                                   {cli.ExitPass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},

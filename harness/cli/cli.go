@@ -114,7 +114,7 @@ controller version predicts.
 	root.PersistentFlags().StringVar(&a.cache, "cache", "", "directory of built components and clusters (default: reckon in the user's cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory of clusters (default: clusters in the cache directory)")
 	root.AddCommand(
-		newRun(a), newWorker(a), endsAtOnce(newCampaigns(a)), newMerge(a), endsAtOnce(newPlan(a)), endsAtOnce(newPredict(a)), endsAtOnce(newCheck(a)), endsAtOnce(newJudge(a)), endsAtOnce(newReport(a)),
+		newRun(a), newWorker(a), endsAtOnce(newCampaigns(a)), newMerge(a), endsAtOnce(newPlan(a)), endsAtOnce(newPredict(a)), newCheck(a), endsAtOnce(newJudge(a)), endsAtOnce(newReport(a)),
 		endsAtOnce(newCompare(a)), newGate(a), newBisect(a), newSearch(a), endsAtOnce(newScenarios(a)), endsAtOnce(newDrills(a)),
 		newBuild(a), newCluster(a), endsAtOnce(newTrust(a)), newWatch(a), endsAtOnce(newImport(a)), newDoctor(a), newClean(a), endsAtOnce(newSchema(a)), newVersion(a),
 	)

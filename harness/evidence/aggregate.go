@@ -11,7 +11,7 @@ import (
 // aggregateName matches the names of columns that spreadsheets and dashboards add, such as Sum,
 // "Total connections", sum(pilot_xds) and row numbers. A pod's name has no space or parenthesis.
 var aggregateName = regexp.MustCompile(`(?i)^(` +
-	`(grand |sub)?(total|sum|all|mean|avg|average|median|min|minimum|max|maximum|count|stddev|row|index)(:?$| ?\(| .)` +
+	`(grand |sub)?(total|sum|all|mean|avg|average|median|min|minimum|max|maximum|count|stddev|row|index|threshold|limit|target)(:?$| ?\(| .)` +
 	`|.* (total|sum|mean|average)$|#?$|(unnamed: \d+|id|no\.?)$)`)
 
 // minEvidence is how many different values a series needs before a match with the other series

@@ -52,6 +52,11 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 			if answers(v)["guard "+moves.Nobody] != c.want || !strings.Contains(notes, c.note) || strings.Contains(notes, "based on the status") != (c.note != "") {
 				t.Errorf("got %v with the notes %s", answers(v), notes)
 			}
+			for _, g := range v.Guards {
+				if g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit {
+					t.Errorf("guard %s counts as predicted safe, although the prediction ends before pods were lost", g.ID)
+				}
+			}
 		})
 	}
 }

@@ -30,6 +30,9 @@ func (f *Fleet) gather(all []Object, namespace string) {
 		case "PodDisruptionBudget.policy":
 			f.index(o)
 		}
+		if IsCompanion(o) {
+			f.Companions = append(f.Companions, o)
+		}
 	}
 	for _, w := range slices.Concat(f.Rollouts, f.Twins, f.Workloads) {
 		if w.Flaw == "" {

@@ -37,6 +37,10 @@ func (o Object) FieldWarnings() []FieldWarning {
 		return nil
 	}
 	out := unknownFields(o.Object, apiType, nil)
+	if s, ok := ScalerOf(o); ok && s.Target.Name == "" && out == nil {
+		const field = "spec.scaleTargetRef.name"
+		out = append(out, FieldWarning{field, field + " is not set, so this autoscaler is ignored"})
+	}
 	if o.duplicates != nil {
 		out = append(out, *o.duplicates...)
 	}
@@ -72,7 +76,10 @@ type scaledObject struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        metav1.ObjectMeta `json:"metadata"`
 	Spec            struct {
-		ScaleTargetRef        json.RawMessage `json:"scaleTargetRef"`
+		ScaleTargetRef struct {
+			autoscalingv2.CrossVersionObjectReference `json:",inline"`
+			EnvSourceContainerName                    string `json:"envSourceContainerName"`
+		} `json:"scaleTargetRef"`
 		PollingInterval       int32           `json:"pollingInterval"`
 		InitialCooldownPeriod int32           `json:"initialCooldownPeriod"`
 		CooldownPeriod        int32           `json:"cooldownPeriod"`

@@ -71,6 +71,8 @@ type Fleet struct {
 	Twins []Object
 	// Workloads are the Deployments and StatefulSets that no Rollout refers to.
 	Workloads []Object
+	// Companions are all autoscalers and PodDisruptionBudgets, also those that select no workload.
+	Companions []Object
 	// Others are what is loaded before the Rollouts, in that order.
 	Others []Object
 	// LeftOut are objects of known kinds that no Rollout needs on simulated pods.
@@ -99,15 +101,16 @@ type Fleet struct {
 // for a path that cannot be read or has no Rollout; what is wrong with single files and
 // documents is a Problem.
 func Read(path, namespace string) (*Fleet, error) {
-	found, err := find(path)
+	found, err := find(path, namespace)
 	if err != nil {
 		return nil, err
 	}
 	return found.identified(namespace)
 }
 
-// find reads the manifests that a path leads to, and names files from there.
-func find(path string) (*Found, error) {
+// find reads the manifests that a path leads to, and names files from there. Without a default
+// namespace, objects that have none get the one of their file, as in check.
+func find(path, namespace string) (*Found, error) {
 	repo, err := repofs.New("")
 	if err != nil {
 		return nil, err
@@ -126,7 +129,11 @@ func find(path string) (*Found, error) {
 	if err := r.open(path); err != nil {
 		return nil, err
 	}
-	return r.found(), nil
+	found := r.found()
+	if namespace == "" {
+		found.ShareNamespaces()
+	}
+	return found, nil
 }
 
 // Of is a fleet of objects that were made and not read.

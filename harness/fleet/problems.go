@@ -51,6 +51,12 @@ func Review(problems []Remark) (notes []string, err error) {
 // companionGroups are the API groups of the kinds that change a prediction about a workload.
 var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh", "PodDisruptionBudget": "policy"}
 
+// IsCompanion reports whether an object is an autoscaler or a PodDisruptionBudget.
+func IsCompanion(o Object) bool {
+	group, known := companionGroups[o.GetKind()]
+	return known && group == o.GroupVersionKind().Group
+}
+
 // invalidCompanion returns the field that makes an autoscaler or a PodDisruptionBudget unreadable.
 // Such an object would otherwise be skipped or get default values, and change the result unnoticed.
 func invalidCompanion(o Object) (field []string, err error) {

@@ -30,7 +30,7 @@ var own = []struct{ kind, group string }{
 // ReadWorkloads reads as Read does. The error is for a path that cannot be read or has
 // nothing that makes pods.
 func ReadWorkloads(path, namespace string) (*Workloads, error) {
-	found, err := find(path)
+	found, err := find(path, namespace)
 	if err != nil {
 		return nil, err
 	}

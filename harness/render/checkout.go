@@ -138,7 +138,7 @@ func (g git) write(files []blob, dir string) error {
 	}
 	from := bufio.NewReaderSize(out, 1<<20)
 	for _, f := range files {
-		if err = f.write(root, from); err != nil {
+		if err = f.write(root, from, g.dir); err != nil {
 			break
 		}
 	}
@@ -151,7 +151,7 @@ func (g git) write(files []blob, dir string) error {
 
 // write takes the file from what `git cat-file --batch` gives: a line with its size, the text,
 // and a line's end.
-func (f blob) write(root *os.Root, from *bufio.Reader) error {
+func (f blob) write(root *os.Root, from *bufio.Reader, workTree string) error {
 	line, err := from.ReadString('\n')
 	if err != nil {
 		return err
@@ -169,7 +169,19 @@ func (f blob) write(root *os.Root, from *bufio.Reader) error {
 		return err
 	}
 	if f.link {
-		return root.Symlink(string(text[:size]), f.path)
+		return root.Symlink(relocate(string(text[:size]), f.path, workTree, root.Name()), f.path)
 	}
 	return root.WriteFile(f.path, text[:size], 0o600)
+}
+
+// relocate returns the target that a link needs in a copy of the working tree. It leads to the
+// copy of a file of the repository, and to the original of anything else.
+func relocate(target, link, workTree, copyDir string) string {
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(workTree, filepath.Dir(link), target)
+	}
+	if rel, err := filepath.Rel(workTree, target); err == nil && filepath.IsLocal(rel) {
+		return filepath.Join(copyDir, rel)
+	}
+	return target
 }

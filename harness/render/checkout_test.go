@@ -1,6 +1,7 @@
 package render
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,6 +68,29 @@ func TestTwoStatesOfARepository(t *testing.T) {
 	}
 	if _, err := os.Stat(state.top); !os.IsNotExist(err) {
 		t.Errorf("%s is left", state.top)
+	}
+}
+
+// Links of a commit lead to that commit's files, and to the same files outside the repository.
+func TestCheckoutRelocatesLinks(t *testing.T) {
+	t.Parallel()
+	top, err := filepath.EvalSymlinks(write(t, map[string]string{"repo/file": "old", "outside": "outside"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(top, "repo")
+	if err := errors.Join(os.Symlink(filepath.Join(dir, "file"), filepath.Join(dir, "absolute")), os.Symlink("../outside", filepath.Join(dir, "up"))); err != nil {
+		t.Fatal(err)
+	}
+	state, err := Checkout(t.Context(), dir, commit(t, dir))
+	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "file"), []byte("new"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	defer state.Remove()
+	for link, want := range map[string]string{"absolute": "old", "up": "outside"} {
+		if got, err := os.ReadFile(filepath.Join(state.Dir, link)); string(got) != want {
+			t.Errorf("%s: got %q, %v, want %q", link, got, err, want)
+		}
 	}
 }
 

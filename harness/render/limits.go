@@ -28,6 +28,8 @@ const (
 	maxChartOutput  = 512 << 20
 	maxChartObjects = 250_000
 	maxChartCPU     = 120 // times the limit of one release
+	// maxParentReleases counts the releases that contain Applications.
+	maxParentReleases = 2000
 )
 
 // The CPU time of one release is limited to a base amount, and more for a large chart.
@@ -82,6 +84,7 @@ type usage struct {
 	mu             sync.Mutex
 	cpu            time.Duration
 	bytes, objects int
+	parents        int
 	exceeded       error
 }
 
@@ -109,10 +112,16 @@ func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 }
 
 // addOutput records the output of a release.
-func (u *usage) addOutput(bytes, objects int) {
+func (u *usage) addOutput(bytes, objects int, hasApplications bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.bytes, u.objects = u.bytes+bytes, u.objects+objects
+	if hasApplications {
+		u.parents++
+	}
+	if u.parents > maxParentReleases {
+		u.exceeded = fmt.Errorf("more than the limit of %d of its releases create Applications", maxParentReleases)
+	}
 	if u.bytes > maxChartOutput || u.objects > maxChartObjects {
 		u.exceeded = fmt.Errorf("the output of its releases exceeds the limit of %d MiB or %d objects", maxChartOutput>>20, maxChartObjects)
 	}

@@ -46,7 +46,10 @@ func TestChartLimits(t *testing.T) {
 		"nested brackets":           {template: strings.Repeat("[", 100_000), want: "x.yaml"},
 		"nested YAML aliases":       {files: map[string]string{"values.yaml": "a: &a [x, x, x, x, x, x, x, x, x]\n" + aliases("abcdefghij")}, want: "excessive aliasing"},
 		"large values":              {files: map[string]string{"values.yaml": strings.Repeat("#", maxValuesSize+1)}, want: "limit of 8 MiB"},
-		"nested archives":           {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
+		"Applications that multiply": {
+			template: `{{ range until 2 }}{{ "---\n" }}` + app(`"{{ $.Release.Name }}{{ . }}"`, "path: bad") + "\n{{ end }}", want: "2000 of its releases create Applications",
+		},
+		"nested archives": {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
 	} {
 		t.Run(name, func(t *testing.T) { // not in parallel, to keep the test's memory small
 			files := beside(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template})
@@ -126,8 +129,8 @@ func TestUsageOfAllReleasesIsLimited(t *testing.T) {
 	t.Parallel()
 	for want, add := range map[string]func(*usage){
 		"2m0s of CPU time": func(u *usage) { _ = u.addCall(time.Minute, time.Second, nil) },
-		"512 MiB":          func(u *usage) { u.addOutput(maxChartOutput/2, 0) },
-		"250000 objects":   func(u *usage) { u.addOutput(0, maxChartObjects/2) },
+		"512 MiB":          func(u *usage) { u.addOutput(maxChartOutput/2, 0, false) },
+		"250000 objects":   func(u *usage) { u.addOutput(0, maxChartObjects/2, false) },
 	} {
 		var u usage
 		add(&u)

@@ -77,7 +77,10 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 		repo.TrustRepository(path)
 	}
 	for _, pattern := range o.Values {
-		repo.Trust(compile(pattern).fixedPart())
+		// A directory of the repository that a pattern searches may itself be a link.
+		if p := compile(pattern); len(p.groups) == 0 || !repo.Contains(p.fixedPart()) {
+			repo.Trust(p.fixedPart())
+		}
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
 	s := &Source{charts: newCharts(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]origin{}}

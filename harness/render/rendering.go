@@ -91,14 +91,14 @@ func (r *rendering) objects() ([]output, error) {
 		return nil, r.failed(err)
 	}
 	var out []output
-	objects := 0
+	var objects []fleet.Object
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if text := files[name]; !strings.HasSuffix(name, "NOTES.txt") && strings.TrimSpace(text) != "" {
 			out = append(out, r.output(name, text))
-			objects += len(out[len(out)-1].objects)
+			objects = append(objects, out[len(out)-1].objects...)
 		}
 	}
-	r.chart.usage.addOutput(outputSize(files), objects)
+	r.chart.usage.addOutput(outputSize(files), len(objects), slices.ContainsFunc(objects, func(o fleet.Object) bool { return isArgo(o, "Application") }))
 	return out, nil
 }
 

@@ -98,6 +98,14 @@ func (f *FS) TrustRepository(name string) {
 	}
 }
 
+// Contains reports whether name itself lies in a readable directory, wherever it may lead.
+func (f *FS) Contains(name string) bool {
+	return slices.ContainsFunc(f.roots, func(root *os.Root) bool {
+		_, inside := below(root.Name(), f.Path(name))
+		return inside
+	})
+}
+
 // GitTop returns the top directory of the Git working tree that contains name.
 func (f *FS) GitTop(name string) (dir string, ok bool) {
 	for dir = f.Path(name); ; dir = filepath.Dir(dir) {

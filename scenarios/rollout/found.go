@@ -116,6 +116,13 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 	out.Chart.Marks = nil // are of the log
 	if p.Found.Cut != "" {
 		out.Notes = append(out.Notes, "what came later is not judged: "+p.Found.Cut)
+		// Guards cover the whole recording, but the model has seen only its first part, so it
+		// cannot predict that they stay safe.
+		for i, g := range out.Guards {
+			if *g.Expected <= g.Limit {
+				out.Guards[i].Expected = nil
+			}
+		}
 	}
 	out.Notes = append(p.production(version, limits), out.Notes...)
 	out.Notes = slices.Concat(not.notes(), out.Notes, p.Found.Losses, p.Subject.Notes, []string{p.Found.names()})

@@ -35,7 +35,12 @@ func (p *Params) Scaled(replicas int) *Params {
 
 // Worst are the guards with the worst that the model predicts of the script.
 func (p *Params) Worst(version string, limits map[string]float64) ([]judge.Guard, error) {
-	out, err := Scenario{}.Predict(scenario.Input{Params: p, Versions: map[string]string{scenario.ArgoRollouts: version}, Guards: limits})
+	scriptOnly := *p
+	if p.Found != nil { // what a recording holds after the script does not matter here
+		scriptOnly.Found = new(*p.Found)
+		scriptOnly.Found.Cut = ""
+	}
+	out, err := Scenario{}.Predict(scenario.Input{Params: &scriptOnly, Versions: map[string]string{scenario.ArgoRollouts: version}, Guards: limits})
 	return out.Guards, err
 }
 

@@ -122,15 +122,15 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err != nil {
 		return scenario.Refuse(Param, "%v", err)
 	}
+	if s := f.Scaler(ro); s != nil && s.Most < 1 {
+		return scenario.Refuse(Param, "%s: %s: %s: expected a number of at least 1", s.Place(), s.Object, s.MostAt)
+	}
 	if err := take(params, f, ro, given); err != nil {
 		return err
 	}
-	used := []fleet.Object{ro}
-	if scaler := f.Scaler(ro); scaler != nil {
-		used = append(used, scaler.Object)
-	}
+	// A misspelt field may be why an autoscaler does not seem to belong to the Rollout.
 	read := holder.Source().Subject
-	read.Notes = slices.Concat(read.Notes, fleet.FieldNotes(used...), notes)
+	read.Notes = slices.Concat(read.Notes, fleet.FieldNotes(ro), fleet.FieldNotes(f.Companions...), notes)
 	return nil
 }
 

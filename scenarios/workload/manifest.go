@@ -187,8 +187,9 @@ func find(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	used := slices.Compact([]fleet.Object{m.From("limit"), m.object, m.From("maxReplicas")})
-	m.Notes = slices.Concat(m.Notes, fleet.FieldNotes(used...), notes)
+	// A misspelt field may be why an autoscaler or a PDB does not seem to belong to the workload.
+	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o fleet.Object) bool { return !fleet.IsCompanion(o) })
+	m.Notes = slices.Concat(m.Notes, fleet.FieldNotes(m.object), fleet.FieldNotes(companions...), notes)
 	return m, nil
 }
 
@@ -350,7 +351,6 @@ func (m *Manifest) autoscaler() error {
 		}
 		m.set("minReplicas", s.LeastAt+" of "+by, least)
 		m.set("maxReplicas", s.MostAt+" of "+by, s.Most)
-		m.from["maxReplicas"] = o
 		if fleet.Mapping(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
 			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
 			return nil
