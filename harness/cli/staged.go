@@ -142,6 +142,9 @@ func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
 	if slices.ContainsFunc(p.Moves, func(s staged.Step) bool { return s.Skipped }) {
 		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
+	if slices.ContainsFunc(p.Moves, func(s staged.Step) bool { return s.Until != nil }) {
+		page.Text("", "until: the report shows the weight that was reached, which can be higher.")
+	}
 	page.Text("", "")
 	head, rows := []string{"GUARD", "LIMIT"}, nil
 	for i, w := range p.Worst {

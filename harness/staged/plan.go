@@ -65,7 +65,7 @@ type Plan struct {
 // A Step is a move with what it leaves if nothing follows on it.
 type Step struct {
 	Move string `json:"move"`
-	// Until is the canary weight, in percent, at which the next step starts.
+	// Until is the minimum canary weight, in percent, at which the next step starts.
 	Until *int `json:"until,omitempty"`
 	// Seconds is the predicted duration, without pod start-up, analyses and waiting for the user.
 	Seconds int `json:"seconds"`
@@ -82,7 +82,7 @@ type Step struct {
 func (s Step) Title(index int) string {
 	title := fmt.Sprintf("%d: %s", index+1, s.Move)
 	if s.Until != nil {
-		title += fmt.Sprintf(" until %d", *s.Until)
+		title += fmt.Sprintf(" until the weight is at least %d", *s.Until)
 	}
 	return title
 }

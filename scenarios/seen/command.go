@@ -76,7 +76,21 @@ func writerOf(body json.RawMessage, path ...string) string {
 	if len(path) == 0 {
 		return ""
 	}
-	entries := managedBy(body)
+	return latestOwner(managedBy(body), path)
+}
+
+// changedBy returns the manager that changed a field below path between two states of an object,
+// or "" if managedFields do not show it. A write that only removes fields neither adds nor renews
+// an entry, so an entry that was there before is no evidence of who made the change.
+func changedBy(before, after json.RawMessage, path ...string) string {
+	old := managedBy(before)
+	return latestOwner(slices.DeleteFunc(managedBy(after), func(e managed) bool {
+		return slices.ContainsFunc(old, func(o managed) bool { return o.Manager == e.Manager && o.Time == e.Time && o.has(path...) })
+	}), path)
+}
+
+// latestOwner returns the manager of the newest entry that owns path, or "" if none does.
+func latestOwner(entries []managed, path []string) string {
 	slices.SortStableFunc(entries, func(a, b managed) int { return strings.Compare(b.Time, a.Time) })
 	for _, e := range entries {
 		if e.has(path...) {

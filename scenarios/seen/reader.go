@@ -236,13 +236,13 @@ func (r *Reader) spec(act Act, o recording.Object, was, next *v1alpha1.Rollout, 
 	template := !equality.Semantic.DeepEqual(a.Template, b.Template)
 	a.Replicas, b.Replicas, a.Template = nil, nil, b.Template
 	if !equality.Semantic.DeepEqual(a, b) {
-		r.end(act.At, "its spec was changed in other fields than replicas, steps and template%s", by(writerOf(o.Body, "spec")))
+		r.end(act.At, "its spec was changed in other fields than replicas, steps and template%s", by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
 	if !template && len(r.acts) > 0 && r.acts[len(r.acts)-1].RV == o.RV { // else it is what was trimmed
 		return
 	}
-	act.open, act.By = true, writerOf(o.Body, "spec", "template")
+	act.open, act.By = true, changedBy(r.now.body, o.Body, "spec", "template")
 	if i := r.open(); i >= 0 { // the controller has not seen the one before
 		act.before = r.acts[i].before
 		r.acts = slices.Delete(r.acts, i, i+1)
