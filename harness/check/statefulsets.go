@@ -13,7 +13,7 @@ import (
 
 // statefulSetNotes returns notes on a StatefulSet whose updates behave differently from
 // Kubernetes 1.38 on. They are not findings, because no run has confirmed these rules.
-func statefulSetNotes(o owned, name string) []string {
+func statefulSetNotes(o owned) []string {
 	if o.err != nil || o.GetKind() != "StatefulSet" {
 		return nil
 	}
@@ -33,5 +33,5 @@ func statefulSetNotes(o owned, name string) []string {
 	if len(changes) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("StatefulSet %s, from Kubernetes 1.38 on: %s (%s)", name, strings.Join(changes, "; "), release.Unconfirmed)}
+	return []string{fmt.Sprintf("%s, from Kubernetes 1.38 on: %s (%s)", o.String(), strings.Join(changes, "; "), release.Unconfirmed)}
 }

@@ -67,7 +67,7 @@ func (w *writer) workloads(f *fleet.Fleet, to *findings.Report) {
 		if o.GetKind() != "Rollout" {
 			to.Workloads, kind = append(to.Workloads, at), o.GetKind()
 		}
-		to.Notes = append(to.Notes, statefulSetNotes(o, at.Name)...)
+		to.AddCaveats(at.Manifest, statefulSetNotes(o)...)
 		for _, one := range found[i] {
 			one.Kind, one.Rollout, one.Manifest = kind, at.Name, at.Manifest
 			one.Decided, one.Accepts = cmp.Or(one.Decided, at.Manifest), cmp.Or(one.Accepts, o.GetAnnotations()[findings.Annotation])

@@ -25,7 +25,7 @@ func report(f *fleet.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
 	used := scenario.VersionSet{}
 	used.Add(scenario.ArgoRollouts, o.Version)
 	used.Add(scenario.Kubernetes, kubernetes)
-	out.Notes = used.Notes()
+	out.AddCaveats(findings.Place{}, used.Notes()...)
 	for _, p := range f.Problems {
 		if p.Hides() { // it may have been a Rollout
 			out.Findings = append(out.Findings, unchecked("", placeOf(p.Place), p.Text))

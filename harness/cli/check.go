@@ -177,6 +177,9 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		case f.from != "":
 			was := check.Run(source.Fleet, check.Options{Version: f.from, Origin: source.Origin})
 			r.Compare(was, f.from, f.to)
+			for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
+				r.AddCaveats(c.Place, c.Text)
+			}
 			r.Change.Touched = check.Touched(source.Fleet, f.from, f.to)
 		case dir != "":
 			o := f.Options

@@ -108,3 +108,21 @@ func TestEveryCommandNotesWhatTheModelsDoNotCover(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckFormatsForCIShowWhatLimitsTheVerdict(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "db.yaml")
+	if err := os.WriteFile(file, []byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: shop}, spec: {updateStrategy: {type: Recreate},
+  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: db}]}}}}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for format, start := range map[string]string{"github": "title=reckon::", "sarif": `"text": "`, "junit": `name="note" value="`} {
+		_, stdout, _ := inProcess(t, "check", file, "--from", "v1.98.0", "--to", "v1.99.0", "-o", format)
+		for _, note := range []string{"Argo Rollouts v1.98.0" + notCompared, "Argo Rollouts v1.99.0" + notCompared, "StatefulSet shop/db, from Kubernetes 1.38"} {
+			if n := strings.Count(stdout, start+note); n != 1 {
+				t.Errorf("-o %s has %q %d times, want once:\n%s", format, note, n, stdout)
+			}
+		}
+	}
+}

@@ -24,6 +24,9 @@ type Report struct {
 	Guards map[string]string `json:"guards,omitempty"`
 	// Notes are what a reader must know beside.
 	Notes []string `json:"notes,omitempty"`
+	// Caveats are the Notes that limit the verdict, such as a version that no model covers. The
+	// formats for CI show only these. Place is zero if a caveat applies to the whole check.
+	Caveats []Warning `json:"-"`
 	// Warnings are unknown and duplicated fields. They do not fail the check.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Change is what became of the findings of another state or version, nil if there is none.
@@ -34,6 +37,15 @@ type Report struct {
 type Warning struct {
 	Place Place  `json:"place"`
 	Text  string `json:"text"`
+}
+
+// AddCaveats adds notes that limit the verdict, and skips those that the report already has.
+func (r *Report) AddCaveats(at Place, texts ...string) {
+	for _, text := range texts {
+		if caveat := (Warning{at, text}); !slices.Contains(r.Caveats, caveat) {
+			r.Caveats, r.Notes = append(r.Caveats, caveat), append(r.Notes, text)
+		}
+	}
 }
 
 // AllNotes returns the warnings, each with its place, and then the notes.

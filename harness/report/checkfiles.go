@@ -73,6 +73,9 @@ func markdownEdited(b *strings.Builder, c *findings.Change) {
 // systems take "skipped" for green.
 func CheckJUnit(w io.Writer, r *findings.Report) error {
 	suite := junitSuite{Name: "reckon check", Time: seconds(0), Properties: []junitProperty{{"version argo-rollouts", r.Version}}}
+	for _, c := range r.Caveats {
+		suite.Properties = append(suite.Properties, junitProperty{"note", visible(c.Text)})
+	}
 	of := map[findings.Rollout][]findings.Finding{}
 	for _, f := range r.Failing() {
 		of[f.Of()] = append(of[f.Of()], f)
@@ -132,13 +135,16 @@ func Annotations(w io.Writer, r *findings.Report) error {
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 	var b strings.Builder
 	annotate := func(level string, at findings.Place, title, message string) {
-		fmt.Fprintf(&b, "::%s file=%s,line=%d,title=%s::%s\n",
-			level, property.Replace(visible(at.File)), at.Line, property.Replace(title), value.Replace(visible(message)))
+		location := ""
+		if at != (findings.Place{}) {
+			location = fmt.Sprintf("file=%s,line=%d,", property.Replace(visible(at.File)), at.Line)
+		}
+		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(visible(message)))
 	}
 	for _, a := range findings.Alerts(r.Failing()) {
 		annotate("error", a.Decided, "reckon "+a.Situation, alerted(a))
 	}
-	for _, warning := range r.Warnings {
+	for _, warning := range slices.Concat(r.Caveats, r.Warnings) { // GitHub shows only the first few
 		annotate("warning", warning.Place, "reckon", warning.Text)
 	}
 	_, err := io.WriteString(w, b.String())

@@ -19,8 +19,17 @@ type (
 		Runs    []sarifRun `json:"runs"`
 	}
 	sarifRun struct {
-		Tool    sarifTool     `json:"tool"`
-		Results []sarifResult `json:"results"`
+		Tool        sarifTool         `json:"tool"`
+		Invocations []sarifInvocation `json:"invocations,omitempty"`
+		Results     []sarifResult     `json:"results"`
+	}
+	sarifInvocation struct {
+		Successful    bool                `json:"executionSuccessful"`
+		Notifications []sarifNotification `json:"toolExecutionNotifications"`
+	}
+	sarifNotification struct {
+		Level   string    `json:"level"`
+		Message sarifText `json:"message"`
 	}
 	sarifTool struct {
 		Driver sarifDriver `json:"driver"`
@@ -79,5 +88,17 @@ func SARIF(w io.Writer, r *findings.Report) error {
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
-	return encode(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0", []sarifRun{{sarifTool{driver}, results}}})
+	return encode(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0", []sarifRun{{sarifTool{driver}, sarifInvocations(r.Caveats), results}}})
+}
+
+// sarifInvocations returns caveats as notifications, which do not create alerts.
+func sarifInvocations(caveats []findings.Warning) []sarifInvocation {
+	if len(caveats) == 0 {
+		return nil
+	}
+	out := sarifInvocation{Successful: true}
+	for _, c := range caveats {
+		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{visible(c.Text)}})
+	}
+	return []sarifInvocation{out}
 }
