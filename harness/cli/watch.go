@@ -145,7 +145,7 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 	}
 	site := witness.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
 	if site.Controller, err = site.Find(ctx); err != nil {
-		return usage(err)
+		return usage(fmt.Errorf("--all watches the controller's Deployment during an upgrade: %w", err))
 	}
 	run := a.watched(site, f, "upgrade of Argo Rollouts", site.Controller.Version)
 	dir, out, err := run.Fleet(ctx)

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"reckon.dev/reckon/harness/clientset"
+	"reckon.dev/reckon/harness/cluster"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/trust"
 )
@@ -49,9 +50,19 @@ func (s Site) Find(ctx context.Context) (*Controller, error) {
 		}
 	}
 	if len(problems) == 0 {
-		problems = []string{fmt.Sprintf("its Deployment is not in a trusted namespace (%s). Run `reckon trust` for its namespace", strings.Join(s.Access.Namespaces, ", "))}
+		problems = []string{s.explainNoDeployment()}
 	}
 	return nil, fmt.Errorf("%w on %s: %s", ErrNoVersion, s.Access.Context, strings.Join(problems, "; "))
+}
+
+// explainNoDeployment returns the reason to report when the trusted namespaces have no Deployment
+// of Argo Rollouts.
+func (s Site) explainNoDeployment() string {
+	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.Embedded {
+		return "it has no Deployment, because an embedded cluster from `reckon cluster up` runs controllers as local processes"
+	}
+	return fmt.Sprintf("no Deployment of it was found in the trusted namespaces (%s). If it runs in another namespace, run `reckon trust` for that one",
+		strings.Join(s.Access.Namespaces, ", "))
 }
 
 // ControllerRights returns the permissions that Find needs if Argo Rollouts runs in another

@@ -45,3 +45,12 @@ func TestOnlyEmbeddedClustersAreReportedAsSimulated(t *testing.T) {
 		}
 	}
 }
+
+func TestTrustIsNotSuggestedWhereTheControllerIsAProcess(t *testing.T) {
+	for provider, want := range map[string]bool{"embedded": false, "kind": true, "": true} {
+		s := Site{Access: &trust.Access{KubeSystemAnnotations: map[string]string{providerAnnotation: provider}}}
+		if got := s.explainNoDeployment(); strings.Contains(got, "reckon trust") != want {
+			t.Errorf("%q: %s", provider, got)
+		}
+	}
+}
