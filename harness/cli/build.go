@@ -283,7 +283,7 @@ func (a *app) buildList(ctx context.Context, output string) error {
 		}
 		available := strings.Join(e.Available, " ")
 		if e.Offline != nil {
-			available += " (the registry did not answer: versions known to build)"
+			available += " (versions known to build: " + registryProblem(e.Offline) + ")"
 		}
 		rows = append(rows, []string{e.Component, e.Default, strings.Join(cached, ", "), available})
 	}

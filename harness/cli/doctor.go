@@ -185,7 +185,15 @@ func (a *app) registry(ctx context.Context) finding {
 		return finding{ok: false, what: err.Error()}
 	}
 	if _, err := b.Versions(ctx, toolchain.Catalogue()[0].Name); err != nil {
-		return finding{ok: true, what: "the Go module registry does not answer: nothing can be compiled"}
+		return finding{optional: true, what: registryProblem(err)}
 	}
 	return finding{ok: true, what: "the Go module registry answers"}
+}
+
+// registryProblem describes an error from listing the versions of a component.
+func registryProblem(err error) string {
+	if errors.Is(err, toolchain.ErrNoGo) {
+		return "the Go module registry was not queried, because there is no usable go command"
+	}
+	return "the go command could not list versions from the Go module registry"
 }

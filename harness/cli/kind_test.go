@@ -41,7 +41,8 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 
 func TestTheDoctorLetsAMachineDoWithoutGo(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "lack  no go command") {
+	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "lack  no go command") ||
+		!strings.Contains(stdout, "lack  the Go module registry was not queried") {
 		t.Errorf("Go is no lack that drills can do with:\n%s", stdout)
 	}
 }
