@@ -28,6 +28,9 @@ import (
 	"reckon.dev/reckon/harness/stage"
 )
 
+// limit is a timeout that is longer than any test runs, even on a slow machine.
+const limit = time.Hour
+
 // frozen is a clock that stands still, and on which waiting is for real.
 type frozen struct{ clock.RealClock }
 

@@ -187,9 +187,6 @@ func (r *rig) deploy(replicas int) {
 	}
 }
 
-// limit is longer than any test runs: no machine is too slow for it.
-const limit = time.Hour
-
 // settle waits until the replicas are these, all Ready.
 func (r *rig) settle(want ...string) {
 	r.t.Helper()
