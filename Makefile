@@ -10,7 +10,7 @@ COMPONENTS := $(CURDIR)/bin/components
 .PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # As components are built: so all of it shares what the compiler has cached.
-GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/toolchain/gcflags)
+GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
 SHARED := CGO_ENABLED=0 GOGC=$${GOGC:-400} GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
 
 build:
@@ -58,7 +58,7 @@ WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 # Those with clusters first, and two packages more than there are cores: while they wait,
 # the others compute.
 test: components
-	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/cli ./harness/engine ./...
+	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/cli ./harness/workflow/engine ./...
 
 test-wide: TIER = wide
 test-wide: test
@@ -73,19 +73,19 @@ test-random: build
 # Packages whose goroutines share memory. Programs that they start have no race detector.
 test-race: TIER = long
 test-race: components
-	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/cluster/... ./harness/component/... \
-	  ./harness/engine ./harness/process ./harness/record ./harness/recording ./harness/stage ./harness/suite ./harness/toolchain ./harness/traffic/...
+	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/infra/cluster/... ./harness/infra/component/... \
+	  ./harness/workflow/engine ./harness/infra/process ./harness/recording/recorder ./harness/recording ./harness/scenario/driver ./harness/workflow/suite ./harness/infra/toolchain ./harness/infra/traffic/...
 
 # Clusters of real nodes and the components in them, one package after the other: two
 # cores are few.
 WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
-	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/cluster/kind ./harness/component/componenttest
+	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/infra/cluster/kind ./harness/infra/component/componenttest
 
 # The same, drills on real pods, and a campaign as a Job.
 test-kind: TIER = wide
 test-kind: test-nodes
-	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/engine .
+	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/workflow/engine .
 	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run AsAJob ./harness/cli
 
 # Digests of all releases that shipped drills name, as their makers publish them today.
@@ -94,7 +94,7 @@ digests: build
 	rm -rf bin/digests
 	$(RECKON) build --cache bin/digests --from release etcd kwok kubernetes argo-rollouts \
 	  $(addprefix kubernetes@,$(call VERSIONS,'v1\.3[0-9]\.[0-9]+')) $(addprefix argo-rollouts@,$(call VERSIONS,'v1\.([7-9]|1[0-9])\.[0-9]+'))
-	sort -k2 bin/digests/releases.sha256 > harness/toolchain/pins/releases.sha256
+	sort -k2 bin/digests/releases.sha256 > harness/infra/toolchain/pins/releases.sha256
 
 # What needs no cluster.
 unit:

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // asProgram makes this test binary be reckon.

@@ -14,11 +14,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -39,7 +39,7 @@ type Drill struct {
 	Metadata   Metadata `json:"metadata"`
 	Spec       Spec     `json:"spec"`
 
-	doc *strict.Document
+	doc *strictyaml.Document
 }
 
 // Metadata names a drill.
@@ -93,7 +93,7 @@ var nameForm = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 
 // Load reads a drill. Errors name the source, the line and the field.
 func Load(source string, text []byte) (*Drill, error) {
-	doc, err := strict.Parse(source, text)
+	doc, err := strictyaml.Parse(source, text)
 	if err != nil && bytes.Contains(text, []byte("{{")) {
 		return nil, fmt.Errorf("%w; it looks like a template: render it first", err)
 	}
@@ -105,7 +105,7 @@ func Load(source string, text []byte) (*Drill, error) {
 	}
 	d := &Drill{doc: doc}
 	if err := doc.Decode(d); err != nil {
-		if bad, ok := errors.AsType[*strict.Error](err); ok && strings.Contains(bad.Field, ".guards.") {
+		if bad, ok := errors.AsType[*strictyaml.Error](err); ok && strings.Contains(bad.Field, ".guards.") {
 			err = cmp.Or(d.unknownGuard(), err) // the type of its limit is not what is wrong
 		}
 		return nil, err
@@ -114,7 +114,7 @@ func Load(source string, text []byte) (*Drill, error) {
 }
 
 // foreign refuses what is a file of something else, before its fields are looked at.
-func foreign(root strict.Node) error {
+func foreign(root strictyaml.Node) error {
 	var of struct{ APIVersion, Kind any }
 	raw, err := root.JSON()
 	if err != nil || json.Unmarshal(raw, &of) != nil {
@@ -142,15 +142,15 @@ func ForScenario(name string) *Drill {
 
 // Node is the part of the drill's file at a path of keys, for error messages.
 // It is the zero Node for a drill that was not loaded from a file.
-func (d *Drill) Node(keys ...string) strict.Node {
+func (d *Drill) Node(keys ...string) strictyaml.Node {
 	if d.doc == nil {
-		return strict.Node{}
+		return strictyaml.Node{}
 	}
 	return d.doc.Root().Find(keys...)
 }
 
 // ScenarioNode is the part of the drill's file about its i-th scenario.
-func (d *Drill) ScenarioNode(i int) strict.Node { return d.Node("spec", "scenarios").Index(i) }
+func (d *Drill) ScenarioNode(i int) strictyaml.Node { return d.Node("spec", "scenarios").Index(i) }
 
 func (d *Drill) defaults() {
 	if d.Spec.Cluster.Provider == "" {
@@ -222,7 +222,7 @@ func (d *Drill) validateCluster() error {
 func (d *Drill) validateGate() error {
 	for _, gate := range []struct{ field, value string }{{"claims", d.Spec.Gate.Claims}, {"guards", d.Spec.Gate.Guards}} {
 		if values := []string{"fail", "report"}; !slices.Contains(values, gate.value) {
-			return d.Node("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s", gate.value, nearest.Hint(gate.value, values))
+			return d.Node("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s", gate.value, suggest.Hint(gate.value, values))
 		}
 	}
 	return nil
@@ -255,7 +255,7 @@ func (d *Drill) checkReleases(components []string) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
 		switch node := d.Node("spec", "releases", key); {
 		case !slices.Contains(components, key):
-			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s", nearest.Hint(key, components), strings.Join(components, ", "))
+			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s", suggest.Hint(key, components), strings.Join(components, ", "))
 		case len(d.Spec.Releases[key]) == 0:
 			return node.Errorf("the list is empty, so there would be no cell")
 		}
@@ -264,17 +264,17 @@ func (d *Drill) checkReleases(components []string) error {
 }
 
 // checkKeys refuses parameters, matrix keys and guards that the scenario does not know.
-func checkKeys(node strict.Node, sc Scenario, s scenario.Scenario) error {
+func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	params := scenario.Names(s.Defaults())
 	for _, key := range slices.Sorted(maps.Keys(sc.Params)) {
 		if !slices.Contains(params, key) {
-			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s", sc.Name, key, nearest.Hint(key, params), strings.Join(params, ", "))
+			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s", sc.Name, key, suggest.Hint(key, params), strings.Join(params, ", "))
 		}
 	}
 	axes := append(scenario.Versioned(s, cluster.Everything()), params...)
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(axes, key) {
-			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s", sc.Name, nearest.Hint(key, axes), strings.Join(axes, ", "))
+			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s", sc.Name, suggest.Hint(key, axes), strings.Join(axes, ", "))
 		}
 		if len(sc.Matrix[key]) == 0 {
 			return node.Find("matrix", key).Errorf("the list is empty, so the scenario would have no cell")
@@ -292,7 +292,7 @@ func checkKeys(node strict.Node, sc Scenario, s scenario.Scenario) error {
 }
 
 // checkGuard refuses a guard that the scenario does not have.
-func checkGuard(node strict.Node, key string, s scenario.Scenario) error {
+func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	var guards []string
 	if g, ok := s.(scenario.GuardNames); ok {
 		guards = slices.Sorted(maps.Keys(g.Guards()))
@@ -303,7 +303,7 @@ func checkGuard(node strict.Node, key string, s scenario.Scenario) error {
 	case len(guards) == 0:
 		return node.Errorf("scenario %s has no guards", s.Name())
 	}
-	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, nearest.Hint(key, guards), strings.Join(guards, ", "))
+	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, suggest.Hint(key, guards), strings.Join(guards, ", "))
 }
 
 // unknownGuard finds a guard that its scenario does not have in a drill that
@@ -335,7 +335,7 @@ func (d *Drill) unknownGuard() error {
 	return nil
 }
 
-func orRoot(n, root strict.Node) strict.Node {
+func orRoot(n, root strictyaml.Node) strictyaml.Node {
 	if n.IsZero() {
 		return root
 	}

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/golden"
-	"reckon.dev/reckon/harness/plan"
-	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func files(t *testing.T, pattern string) []string {
@@ -103,7 +103,7 @@ func TestSchemaAgreesWithStrictLoading(t *testing.T) {
 		t.Fatal(err)
 	}
 	validate := func(file string) (error, bool) {
-		doc, err := strict.Parse(file, readFile(t, file))
+		doc, err := strictyaml.Parse(file, readFile(t, file))
 		if err != nil {
 			return nil, false // no JSON
 		}

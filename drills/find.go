@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/nearest"
-	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -34,7 +34,7 @@ func Shipped() []string {
 func LoadShipped(name string) (*Drill, error) {
 	text, err := shipped.ReadFile(name + ".yaml")
 	if err != nil {
-		return nil, fmt.Errorf("no shipped drill %q%s", name, nearest.Hint(name, Shipped()))
+		return nil, fmt.Errorf("no shipped drill %q%s", name, suggest.Hint(name, Shipped()))
 	}
 	return Load("drills/"+name+".yaml", text)
 }
@@ -67,7 +67,7 @@ func Find(arg string) (*Drill, error) {
 		return ForScenario(arg), nil
 	}
 	all := append(Shipped(), scenarios.Names()...)
-	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is", arg, nearest.Hint(arg, all))
+	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is", arg, suggest.Hint(arg, all))
 }
 
 // IsFile says whether Find takes the name for that of a file.
@@ -100,7 +100,7 @@ func passedOn(path string) bool {
 
 // read reads no more than a drill may have: a stream can be endless.
 func read(source string, from io.Reader) (*Drill, error) {
-	text, err := io.ReadAll(io.LimitReader(from, strict.MaxSize+1))
+	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading the drill: %w", err)
 	}

@@ -10,14 +10,14 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/model/deployment"
-	"reckon.dev/reckon/harness/model/quota"
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
+	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
-	"reckon.dev/reckon/scenarios/rollout"
-	"reckon.dev/reckon/scenarios/subject"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
 // Schema is the JSON schema of drill files, for editors:
@@ -67,17 +67,17 @@ func Schema() (*jsonschema.Schema, error) {
 func options() (*jsonschema.ForOptions, error) {
 	durations := &jsonschema.ForOptions{TypeSchemas: map[reflect.Type]*jsonschema.Schema{
 		reflect.TypeFor[scenario.Duration](): {Type: "string", Pattern: "^" + durationPattern + "$"},
-		reflect.TypeFor[subject.Length](): {
+		reflect.TypeFor[rolloutspec.Length](): {
 			Types: []string{"integer", "string"}, Minimum: jsonschema.Ptr(0.0), Pattern: "^([0-9]+|" + durationPattern + ")$",
 		},
 		reflect.TypeFor[deployment.IntOrPercent](): numberOrPercentage(),
-		reflect.TypeFor[share.Share]():             numberOrPercentage(),
-		reflect.TypeFor[quota.Limit]():             cores(),
+		reflect.TypeFor[intorpercent.Share]():      numberOrPercentage(),
+		reflect.TypeFor[cpumodel.Limit]():          cores(),
 	}}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[subject.Passed]()) { // the CRD of Rollouts describes these
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.Passed]()) { // the CRD of Rollouts describes these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
 	}
-	whole, err := jsonschema.ForType(reflect.TypeOf(subject.Step{}.Shape()), durations)
+	whole, err := jsonschema.ForType(reflect.TypeOf(rolloutspec.Step{}.Shape()), durations)
 	if err != nil {
 		return nil, fmt.Errorf("schema of a canary step: %w", err)
 	}
@@ -89,10 +89,10 @@ func options() (*jsonschema.ForOptions, error) {
 	bound(scale["replicas"], "0", "")
 	step := &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "integer", Minimum: jsonschema.Ptr(0.0), Maximum: jsonschema.Ptr(100.0)},
-		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(subject.PassedKinds(), "|") + `)$`},
+		{Type: "string", Pattern: `^(pause( forever| [0-9]+| ` + durationPattern + `)?|` + strings.Join(rolloutspec.PassedKinds(), "|") + `)$`},
 		whole,
 	}}
-	durations.TypeSchemas[reflect.TypeFor[subject.Step]()] = step
+	durations.TypeSchemas[reflect.TypeFor[rolloutspec.Step]()] = step
 	move, err := moveSchema(durations)
 	durations.TypeSchemas[reflect.TypeFor[rollout.Move]()] = move
 	return durations, err
@@ -129,7 +129,7 @@ func numberOrPercentage() *jsonschema.Schema {
 func cores() *jsonschema.Schema {
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "number", Minimum: jsonschema.Ptr(0.0)},
-		{Type: "string", Pattern: quota.Pattern},
+		{Type: "string", Pattern: cpumodel.Pattern},
 	}}
 }
 

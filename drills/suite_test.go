@@ -12,7 +12,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // TestDrill runs a drill as a Ginkgo suite, for people who prefer `go test` or

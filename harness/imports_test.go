@@ -22,7 +22,7 @@ const module = "reckon.dev/reckon/"
 
 // pure packages decide from what was recorded: no cluster, no network, no clock.
 var pure = []string{
-	"harness/recording", "harness/traffic", "harness/series", "harness/model/...", "harness/judge", "harness/rank", "harness/compare", "harness/gate", "harness/bisect", "harness/report", "harness/strict", "harness/nearest", "harness/lines",
+	"harness/recording", "harness/infra/traffic", "harness/recording/series", "harness/model/...", "harness/judge", "harness/util/stats", "harness/judge/compare", "harness/judge/gate", "harness/judge/bisect", "harness/report", "harness/util/strictyaml", "harness/util/suggest", "harness/util/yamlpos",
 }
 
 // cluster are packages that reach a cluster or a network.
@@ -117,13 +117,13 @@ func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 		seen[path] = true
 		for _, dep := range imports[path] {
 			if slices.ContainsFunc(framework, func(root string) bool { return within(dep, root) }) {
-				t.Errorf("harness/engine reaches %s by way of %s", dep, path)
+				t.Errorf("harness/workflow/engine reaches %s by way of %s", dep, path)
 				continue
 			}
 			visit(dep)
 		}
 	}
-	if visit(module + "harness/engine"); len(seen) < 100 {
+	if visit(module + "harness/workflow/engine"); len(seen) < 100 {
 		t.Fatalf("only %d packages were visited", len(seen))
 	}
 }
@@ -152,8 +152,8 @@ func importsBelow(t *testing.T, pkg string) map[string][]string {
 
 // heavy are what the program once had for a function or two, and what it costs.
 var heavy = map[string]string{
-	"helm.sh/helm/v4/pkg/action":  "SQL drivers, a WASM runtime and an OCI client; harness/component/helm releases charts",
-	"helm.sh/helm/v4/pkg/storage": "SQL drivers; harness/component/helm keeps releases",
+	"helm.sh/helm/v4/pkg/action":  "SQL drivers, a WASM runtime and an OCI client; harness/infra/component/helm releases charts",
+	"helm.sh/helm/v4/pkg/storage": "SQL drivers; harness/infra/component/helm keeps releases",
 	"k8s.io/cli-runtime":          "kustomize; scripts speak to the API",
 	"k8s.io/kubectl":              "kustomize; scripts speak to the API",
 	"k8s.io/client-go/informers":  "informers of every kind; controller-runtime's client brings them since v0.25",
@@ -174,7 +174,7 @@ func TestTheProgramStaysLight(t *testing.T) {
 	}
 	for _, p := range matching(t, "...") {
 		if slices.Contains(p.Imports, "k8s.io/client-go/kubernetes") {
-			t.Errorf("%s imports clients of every API group; harness/clientset has those that are used", p.ImportPath)
+			t.Errorf("%s imports clients of every API group; harness/infra/clientset has those that are used", p.ImportPath)
 		}
 	}
 	if len(program.Deps) > 1000 {
@@ -188,11 +188,11 @@ func TestGinkgoStaysInItsPlace(t *testing.T) {
 	t.Parallel()
 	ginkgo := func(path string) bool { return within(path, "github.com/onsi/ginkgo") }
 	for _, p := range matching(t, "...") {
-		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/suite" {
+		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/workflow/suite" {
 			t.Errorf("%s imports Ginkgo", p.ImportPath)
 		}
 		tests := slices.ContainsFunc(p.TestImports, ginkgo) || slices.ContainsFunc(p.XTestImports, ginkgo)
-		if tests && p.ImportPath != module+"harness/suite" && p.ImportPath != module+"drills" {
+		if tests && p.ImportPath != module+"harness/workflow/suite" && p.ImportPath != module+"drills" {
 			t.Errorf("a test of %s imports Ginkgo", p.ImportPath)
 		}
 	}

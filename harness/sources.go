@@ -9,14 +9,14 @@ import "embed"
 // what is listed here. Of the recording it has the types alone.
 //
 //go:embed recording/recording.go
-//go:embed traffic/fleet.go traffic/sink.go traffic/tap.go traffic/wire.go
-//go:embed traffic/echo/config.go traffic/echo/server.go traffic/echo/service.go
-//go:embed traffic/load/bins.go traffic/load/classify.go traffic/load/config.go traffic/load/grpc.go traffic/load/http.go
-//go:embed traffic/load/load.go traffic/load/schedule.go traffic/load/watch.go
-//go:embed traffic/xdsfleet/answer.go traffic/xdsfleet/backoff.go traffic/xdsfleet/config.go traffic/xdsfleet/control.go
-//go:embed traffic/xdsfleet/files_other.go traffic/xdsfleet/files_unix.go traffic/xdsfleet/fleet.go traffic/xdsfleet/goaway.go
-//go:embed traffic/xdsfleet/held.go traffic/xdsfleet/journal.go traffic/xdsfleet/picker.go traffic/xdsfleet/proxy.go traffic/xdsfleet/stream.go
-//go:embed traffic/reckon-traffic/main.go
+//go:embed infra/traffic/fleet.go infra/traffic/sink.go infra/traffic/tap.go infra/traffic/wire.go
+//go:embed infra/traffic/echo/config.go infra/traffic/echo/server.go infra/traffic/echo/service.go
+//go:embed infra/traffic/load/bins.go infra/traffic/load/classify.go infra/traffic/load/config.go infra/traffic/load/grpc.go infra/traffic/load/http.go
+//go:embed infra/traffic/load/load.go infra/traffic/load/schedule.go infra/traffic/load/watch.go
+//go:embed infra/traffic/xdsfleet/answer.go infra/traffic/xdsfleet/backoff.go infra/traffic/xdsfleet/config.go infra/traffic/xdsfleet/control.go
+//go:embed infra/traffic/xdsfleet/files_other.go infra/traffic/xdsfleet/files_unix.go infra/traffic/xdsfleet/fleet.go infra/traffic/xdsfleet/goaway.go
+//go:embed infra/traffic/xdsfleet/held.go infra/traffic/xdsfleet/journal.go infra/traffic/xdsfleet/picker.go infra/traffic/xdsfleet/proxy.go infra/traffic/xdsfleet/stream.go
+//go:embed infra/traffic/reckon-traffic/main.go
 var sources embed.FS
 
 // Sources are below the paths that they have in this package's directory.

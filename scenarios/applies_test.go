@@ -3,18 +3,18 @@ package scenarios_test
 import (
 	"testing"
 
-	"reckon.dev/reckon/harness/doctored"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/harness/stage"
-	"reckon.dev/reckon/scenarios/workload"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	const apply, budget = "../results/baselines/applies/autoscaled-apply-field-kept-1", "../results/baselines/applies/shared-budget-one-pod-each-1"
-	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*doctored.Tape) {
-		return func(tp *doctored.Tape) {
+	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*enginetest.Tape) {
+		return func(tp *enginetest.Tape) {
 			for i, f := range tp.Facts {
 				if f.Object != nil && tp.Is(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
 					tp.Set(i, value, path...)
@@ -22,14 +22,14 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 			}
 		}
 	}
-	granted := func(tp *doctored.Tape) {
+	granted := func(tp *enginetest.Tape) {
 		for _, f := range tp.Facts {
 			if f.Call != nil && f.Call.Code == 429 {
 				f.Call.Code = 201
 			}
 		}
 	}
-	waits := func(tp *doctored.Tape) {
+	waits := func(tp *enginetest.Tape) {
 		update := tp.StepBegin(workload.StepUpdate)
 		tp.Keep(func(i int, f *recording.Fact) bool {
 			return i < update || f.Object == nil || f.Object.Name != "drill-b-0"
@@ -37,15 +37,15 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, of, claim string
-		alter           func(*doctored.Tape)
+		alter           func(*enginetest.Tape)
 	}{
 		{"four more", apply, "replicas", set(workload.Deployments, func(v *series.View) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
 		{"one set waits", budget, "floor", waits},
 		{"updates do not count", budget, "allowed", set(workload.Budgets, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
-			set(workload.Pods, func(v *series.View) bool { return v.Metadata.Labels[stage.VersionLabel] == workload.V2 }, []any{}, "status", "conditions")},
+			set(workload.Pods, func(v *series.View) bool { return v.Metadata.Labels[driver.VersionLabel] == workload.V2 }, []any{}, "status", "conditions")},
 	} {
-		doctored.AlterBreaks(t, c.name, c.of, c.alter, c.claim)
+		enginetest.AlterBreaks(t, c.name, c.of, c.alter, c.claim)
 	}
 }

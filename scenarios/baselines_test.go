@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/doctored"
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/scenarios/kubernetesupgrade"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/kubernetes/kubernetesupgrade"
 )
 
 var update = flag.Bool("update", false, "write the verdicts that today's models give")
@@ -69,7 +69,7 @@ func TestBaselines(t *testing.T) {
 		t.Fatalf("no baselines: %v", err)
 	}
 	if !*update {
-		recordings = doctored.Sample(recordings)
+		recordings = enginetest.Sample(recordings)
 	}
 	for _, recording := range recordings {
 		dir := engine.RunDir(filepath.Dir(recording))

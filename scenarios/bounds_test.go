@@ -7,7 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
-	"reckon.dev/reckon/scenarios/istiodrestart"
+	"reckon.dev/reckon/scenarios/istiod/istiodrestart"
 )
 
 func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"reckon.dev/reckon/harness/doctored"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 )
 
 func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
@@ -23,7 +23,7 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 		"now and then":             {true, 500 * time.Millisecond, judge.Fail},
 		"and all holds":            {false, 100 * time.Millisecond, judge.Pass},
 	} {
-		tp := doctored.Load(t, "../results/baselines/applies/shared-budget-one-pod-each-1")
+		tp := enginetest.Load(t, "../results/baselines/applies/shared-budget-one-pod-each-1")
 		for _, f := range tp.Facts {
 			if c.broken && f.Call != nil {
 				f.Call.Code = 201
@@ -42,7 +42,7 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 // Both ran beside twenty times more work than the machine could do.
 func TestProxiesThatPileUpTellNothing(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
-		if v := doctored.Load(t, dir).Verdict(); v.Outcome != judge.Undecided || !strings.Contains(v.Reasons[0], "too slow to tell") {
+		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.Undecided || !strings.Contains(v.Reasons[0], "too slow to tell") {
 			t.Errorf("%s: %s: %q", dir, v.Outcome, v.Reasons)
 		}
 	}

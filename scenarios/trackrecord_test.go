@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/catalogue"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/trackrecord"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/pages/catalogue"
+	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
 // TestTrackRecord holds results/track-record.md against the public issues and the

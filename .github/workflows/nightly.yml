@@ -34,7 +34,7 @@ jobs:
         path: |
           ~/.cache/reckon/bin
           ~/.cache/reckon/pins
-        key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.mod', 'harness/toolchain/**', 'drills/nightly.yaml') }}
+        key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.mod', 'harness/infra/toolchain/**', 'drills/nightly.yaml') }}
         restore-keys: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-
     - run: make build
     - run: bin/reckon doctor || true # what lacks is said, and decided by the run

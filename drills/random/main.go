@@ -13,8 +13,8 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollout"
-	"reckon.dev/reckon/scenarios/rollout/faults"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
 const head = `apiVersion: reckon/v1
@@ -78,7 +78,7 @@ func cell(random *rand.Rand, version string) (string, error) {
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
 			return "", err
 		}
-		p.Script = (&faults.Rollout{Rules: rules, Spec: p.Model()}).Random(random, opening(random, p), 1+random.IntN(mostMoves-1))
+		p.Script = (&rolloutsearch.Rollout{Rules: rules, Spec: p.Model()}).Random(random, opening(random, p), 1+random.IntN(mostMoves-1))
 		if (rollout.Scenario{}).Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
 			return strings.ReplaceAll(strings.Join(scenario.Settings(rollout.Scenario{}.Defaults(), p), ", "), "=", ": "), nil
 		}

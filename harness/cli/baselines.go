@@ -9,13 +9,13 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // baselines returns the recordings of a version's cells, from any drill.

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/results"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"reckon.dev/reckon/harness/measure"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/testutil/measure"
 )
 
 // reckon runs the program that RECKON names.

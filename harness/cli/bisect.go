@@ -10,11 +10,11 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/bisect"
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/nearest"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/judge/bisect"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 type bisectFlags struct {
@@ -227,7 +227,7 @@ func (a *app) releases(ctx context.Context, f *bisectFlags) ([]string, error) {
 	}
 	for _, v := range []struct{ flag, version string }{{"--good", f.good}, {"--bad", f.bad}} {
 		if !slices.Contains(all, v.version) {
-			return nil, usage(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag, f.component, v.version, nearest.Hint(v.version, all), strings.Join(all, ", ")))
+			return nil, usage(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag, f.component, v.version, suggest.Hint(v.version, all), strings.Join(all, ", ")))
 		}
 	}
 	return slices.DeleteFunc(all, func(v string) bool { return semver.Compare(v, f.good) < 0 || semver.Compare(f.bad, v) < 0 }), nil

@@ -13,13 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/durable"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/suite"
-	"reckon.dev/reckon/harness/trust"
+	"reckon.dev/reckon/harness/util/atomicfile"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 const resumeFlag = "resume"
@@ -194,7 +194,7 @@ func (w *work) page(all []suite.Result) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(dir, campaign.PageFile)
-	return path, durable.WriteFile(path, text.Bytes())
+	return path, atomicfile.WriteFile(path, text.Bytes())
 }
 
 // whole are the results of the campaign in the order of its plan: those of this

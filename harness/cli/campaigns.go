@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/campaign"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaign"
 )
 
 func newCampaigns(a *app) *cobra.Command {

@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/plan"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // runAll runs every cell of a plan. The codes are those of what no verdict tells: an

@@ -15,15 +15,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/bounded"
-	"reckon.dev/reckon/harness/check"
-	"reckon.dev/reckon/harness/findings"
-	"reckon.dev/reckon/harness/fleet"
-	"reckon.dev/reckon/harness/render"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/strict"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/workflow/check"
 )
 
 // checkFlags are the wishes of a check.
@@ -142,7 +142,7 @@ func (f *checkFlags) places(paths []string) error {
 			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
 		}
 		_, noDirectory := os.Stat(f.against) // a commit has what is above, too
-		if f.against != "" && (filepath.IsAbs(path) || path == fleet.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
+		if f.against != "" && (filepath.IsAbs(path) || path == manifest.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
 			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory", path)
 		}
 	}
@@ -207,7 +207,7 @@ func readBaseline(file string) ([]findings.Finding, error) {
 	}
 	text, err := bounded.ReadPath(file, maxBaselineSize)
 	if err == nil {
-		text, err = strict.UTF8(text) // PowerShell's > writes UTF-16
+		text, err = strictyaml.UTF8(text) // PowerShell's > writes UTF-16
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--baseline: %w", err)

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/report"
 )
 

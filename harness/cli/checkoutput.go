@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/durable"
-	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/atomicfile"
 )
 
 // checkOutput is a format that goes to a file, or to standard output.
@@ -61,7 +61,7 @@ func (o checkOutput) write(r *findings.Report, code int) error {
 	if err := o.render(&text, r, code, report.TextOptions{Verbose: o.app.verbose}); err != nil {
 		return err
 	}
-	return durable.WriteFile(o.file, text.Bytes())
+	return atomicfile.WriteFile(o.file, text.Bytes())
 }
 
 func (o checkOutput) render(w io.Writer, r *findings.Report, code int, options report.TextOptions) error {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 )
 
 func newClean(a *app) *cobra.Command {

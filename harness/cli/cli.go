@@ -18,10 +18,10 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/harness/interrupt"
-	"reckon.dev/reckon/harness/nearest"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/util/interrupt"
+	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // IO are the streams and the surroundings of a command.
@@ -155,7 +155,7 @@ func group(cmd *cobra.Command) *cobra.Command {
 		for _, c := range cmd.Commands() {
 			names = append(names, c.Name())
 		}
-		return usage(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(), nearest.Hint(args[0], names), strings.Join(names, ", ")))
+		return usage(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(), suggest.Hint(args[0], names), strings.Join(names, ", ")))
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	return cmd

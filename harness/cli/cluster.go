@@ -10,16 +10,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/cluster/embedded"
-	"reckon.dev/reckon/harness/cluster/kind"
-	"reckon.dev/reckon/harness/cluster/providers"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/nearest"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/cluster/embedded"
+	"reckon.dev/reckon/harness/infra/cluster/kind"
+	"reckon.dev/reckon/harness/infra/cluster/providers"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/toolchain"
-	"reckon.dev/reckon/harness/witness"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func newCluster(a *app) *cobra.Command {
@@ -129,7 +129,7 @@ var inPlay = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
 func (f *upFlags) settleVersion(component, version string) error {
 	if !slices.Contains(inPlay, component) {
-		return fmt.Errorf("no component %q%s; there are %s", component, nearest.Hint(component, inPlay), strings.Join(inPlay, ", "))
+		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, inPlay), strings.Join(inPlay, ", "))
 	}
 	if err := drills.CheckVersion(version); err != nil {
 		return err
@@ -169,7 +169,7 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	if err != nil {
 		return &exitError{worst(codesOfFailure(ctx, err)), err}
 	}
-	err = witness.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
+	err = livewatch.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
 	if err == nil && rollouts != nil {
 		st.line("starting Argo Rollouts %s", f.rollouts)
 		err = rollouts.Accompany(ctx, c)
@@ -282,7 +282,7 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 				return c, nil
 			}
 		}
-		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0], nearest.Hint(args[0], namesOf(all)))
+		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0], suggest.Hint(args[0], namesOf(all)))
 	}
 	up := slices.DeleteFunc(slices.Clone(all), func(c cluster.Summary) bool { return !c.Detached })
 	switch len(up) {

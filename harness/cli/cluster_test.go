@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 )
 
 func TestWhichClusterGoesDown(t *testing.T) {

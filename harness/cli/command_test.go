@@ -18,9 +18,9 @@ import (
 	"syscall"
 	"testing"
 
-	"reckon.dev/reckon/harness/await"
-	"reckon.dev/reckon/harness/process"
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/testutil/await"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // slots bounds how many commands with clusters run at a time.

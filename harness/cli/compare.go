@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/compare"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
 )
 

@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/scenarios"
 )
 

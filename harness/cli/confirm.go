@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // played is what a real controller made of a script.

@@ -3,9 +3,9 @@ package cli
 import (
 	"cmp"
 
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // planVersionNotes returns the notes on the versions of a plan that the models do not cover.

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/doctored"
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -65,7 +65,7 @@ func TestEveryScenarioNotesUnreadVersions(t *testing.T) {
 // recordedAs copies a recording of istiod into dir, labelled with another version.
 func recordedAs(t *testing.T, dir, version string) {
 	t.Helper()
-	tape := doctored.Load(t, "../../results/baselines/istiod-throttle/large-pushes-cpu-2-1")
+	tape := enginetest.Load(t, "../../results/baselines/istiod-throttle/large-pushes-cpu-2-1")
 	for i, c := range tape.Header.Components {
 		if c.Name == scenario.Istiod {
 			tape.Header.Components[i].Version = version

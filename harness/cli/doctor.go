@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/infra/toolchain"
 )
 
 func newDoctor(a *app) *cobra.Command {

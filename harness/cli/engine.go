@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/cluster/providers"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/cluster/providers"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func (a *app) builder(st *status) (*toolchain.Builder, error) {

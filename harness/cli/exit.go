@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // Exit codes. When several apply: 7 > 5 > 1 > 4 > 3.

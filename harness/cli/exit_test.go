@@ -7,11 +7,11 @@ import (
 	"os"
 	"testing"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 func TestTheWorstCodeWins(t *testing.T) {

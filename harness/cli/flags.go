@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"reckon.dev/reckon/harness/nearest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -34,7 +34,7 @@ func oneOf(what, got string, known []string) error {
 	if slices.Contains(known, got) {
 		return nil
 	}
-	return fmt.Errorf("unknown %s %q%s, expected one of %s", what, got, nearest.Hint(got, known), strings.Join(known, ", "))
+	return fmt.Errorf("unknown %s %q%s, expected one of %s", what, got, suggest.Hint(got, known), strings.Join(known, ", "))
 }
 
 // unknownFlag adds to the error of a flag that a command does not have what was likely meant:
@@ -55,7 +55,7 @@ func unknownFlag(cmd *cobra.Command, err error) error {
 	if slices.Contains(known, name) {
 		return fmt.Errorf("%w; a parameter is set with --set %s=VALUE", err, name)
 	}
-	return fmt.Errorf("%w%s", err, nearest.Hint(name, known))
+	return fmt.Errorf("%w%s", err, suggest.Hint(name, known))
 }
 
 // subjects are the flags that say what a command is about, with what each takes. Left empty, as by

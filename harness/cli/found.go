@@ -16,11 +16,11 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/durable"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/rollout/faults"
+	"reckon.dev/reckon/harness/util/atomicfile"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
 // found is what a search tells, as JSON.
@@ -79,7 +79,7 @@ func (s *sought) find(ctx context.Context) found {
 		}
 	}
 	if len(s.versions) > 1 {
-		out.None = append(out.None, faults.Otherwise)
+		out.None = append(out.None, rolloutsearch.Otherwise)
 	}
 	out.None = slices.DeleteFunc(out.None, func(what string) bool {
 		return slices.ContainsFunc(out.Faults, func(w wrong) bool { return slices.Contains(w.What, what) })
@@ -258,7 +258,7 @@ func (s *sought) write(all []wrong) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(s.file, text)
+	return atomicfile.WriteFile(s.file, text)
 }
 
 // drill is a drill file that plays scripts, as it stands in a directory.

@@ -12,15 +12,15 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/gate"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/suite"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // gateFlags are the wishes of a gate.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/golden"
+	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
 // TestGatePages holds pages of results/gates against the recordings that decide them: `make

@@ -20,8 +20,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // A guide runs the commands of docs/your-cluster.md in a shell, in the order of the page.

@@ -15,28 +15,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/bounded"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/evidence"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/strict"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/importer"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/imported"
-	"reckon.dev/reckon/scenarios/rollout"
-	"reckon.dev/reckon/scenarios/seen"
 )
 
 type importFlags struct {
-	evidence.Known
+	importer.Known
 	manifest, results, output string
 	versions                  []string
 }
 
 // flagsFor are those that say something of a kind of evidence.
-var flagsFor = map[evidence.Kind][]string{
-	evidence.Log:    {"name", "version", "revision", "rollout"},
-	evidence.Watch:  {"name", "version"},
-	evidence.Gauges: {"connection-age", "request-limit"},
+var flagsFor = map[importer.Kind][]string{
+	importer.Log:    {"name", "version", "revision", "rollout"},
+	importer.Watch:  {"name", "version"},
+	importer.Gauges: {"connection-age", "request-limit"},
 }
 
 func newImport(a *app) *cobra.Command {
@@ -78,12 +78,12 @@ What the evidence cannot answer is said first, and is never counted as held.
 	return cmd
 }
 
-func (f *importFlags) check(files []evidence.File, given func(flag string) bool) error {
-	kind, err := evidence.KindOf(files)
+func (f *importFlags) check(files []importer.File, given func(flag string) bool) error {
+	kind, err := importer.KindOf(files)
 	if err != nil {
 		return err
 	}
-	for _, flag := range slices.Concat(flagsFor[evidence.Log], flagsFor[evidence.Gauges]) {
+	for _, flag := range slices.Concat(flagsFor[importer.Log], flagsFor[importer.Gauges]) {
 		if given(flag) && !slices.Contains(flagsFor[kind], flag) {
 			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsFor[kind], ", --"))
 		}
@@ -121,11 +121,11 @@ func checkEvidenceSize(paths []string) error {
 	return nil
 }
 
-func readEvidence(paths []string) ([]evidence.File, error) {
+func readEvidence(paths []string) ([]importer.File, error) {
 	if err := checkEvidenceSize(paths); err != nil {
 		return nil, err
 	}
-	var out []evidence.File
+	var out []importer.File
 	for _, name := range paths {
 		var text []byte
 		var err error
@@ -144,15 +144,15 @@ func readEvidence(paths []string) ([]evidence.File, error) {
 		if bytes.HasPrefix(text, []byte("\x1f\x8b")) {
 			return nil, fmt.Errorf("%s is compressed: zcat FILE | reckon import -", name)
 		}
-		if text, err = strict.UTF8(text); err != nil {
+		if text, err = strictyaml.UTF8(text); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		out = append(out, evidence.File{Name: name, Text: text})
+		out = append(out, importer.File{Name: name, Text: text})
 	}
 	return out, nil
 }
 
-func (a *app) importEvidence(ctx context.Context, files []evidence.File, f importFlags) error {
+func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
 		p, err := planOf(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
@@ -163,8 +163,8 @@ func (a *app) importEvidence(ctx context.Context, files []evidence.File, f impor
 		}
 		f.Name = cmp.Or(f.Name, f.Rollout.Subject.Object().Name)
 	}
-	h, recorded, err := evidence.Record(files, f.Known, ownVersion())
-	if errors.Is(err, seen.ErrNothing) {
+	h, recorded, err := importer.Record(files, f.Known, ownVersion())
+	if errors.Is(err, infer.ErrNothing) {
 		return &exitError{ExitInconclusive, err}
 	}
 	if err != nil {

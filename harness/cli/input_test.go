@@ -13,9 +13,9 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/harness/campaign"
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // Whatever a command waits for, an interrupt ends it.

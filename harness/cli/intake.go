@@ -4,10 +4,10 @@ import (
 	"errors"
 	"sync"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/job"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // An intake files what pods hand out as runs of the campaign. Of a run that comes twice, as

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/bounded"
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 func newJudge(a *app) *cobra.Command {

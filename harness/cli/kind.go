@@ -7,8 +7,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"reckon.dev/reckon/harness/cluster/kind"
-	"reckon.dev/reckon/harness/cluster/providers"
+	"reckon.dev/reckon/harness/infra/cluster/kind"
+	"reckon.dev/reckon/harness/infra/cluster/providers"
 )
 
 // kindFindings are what real clusters need beyond what all drills need.

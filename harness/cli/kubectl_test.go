@@ -25,7 +25,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // TestMain makes the test binary act as kubectl when it is called by that name, so that the

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // meanwhile answers a campaign of few cells before it begins, if components must be got

@@ -6,9 +6,9 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/interrupt"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/util/interrupt"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // errLacking is of a run that no piece of a campaign has.

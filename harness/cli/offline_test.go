@@ -13,10 +13,10 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/golden"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // inProcess runs a command in this process.

@@ -15,10 +15,10 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/golden"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -96,7 +96,12 @@ controller; the page behind a name says what happens, what is predicted and from
 |---|---|---|
 `, madeBy)
 	for _, s := range scenarios.All() {
-		page := path.Join("scenarios", path.Base(reflect.TypeOf(s).PkgPath()), "README.md")
+		// A package with several scenarios has a page for each.
+		dir := strings.TrimPrefix(reflect.TypeOf(s).PkgPath(), "reckon.dev/reckon/")
+		page := path.Join(dir, s.Name()+".md")
+		if _, err := os.Stat(path.Join(root, page)); err != nil {
+			page = path.Join(dir, "README.md")
+		}
 		if _, err := os.Stat(path.Join(root, page)); err != nil {
 			t.Errorf("%s has no page: %v", s.Name(), err)
 		}

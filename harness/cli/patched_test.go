@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 const patchedVersion = "v1.8.2"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func newPlan(a *app) *cobra.Command {

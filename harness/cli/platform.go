@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/job"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/workflow/job"
 )
 
 // checkPlatform refuses a command that needs Linux on another system, before it has any effect.

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/harness/campaign"
+	"reckon.dev/reckon/harness/workflow/campaign"
 )
 
 func TestCommandsOnMacOS(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/job"
-	"reckon.dev/reckon/harness/plan"
-	"reckon.dev/reckon/harness/trust"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // podsFlags say in which pods a campaign runs.

@@ -17,12 +17,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/component/componenttest"
+	"reckon.dev/reckon/harness/infra/component/componenttest"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/await"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // A yard is a restricted namespace on real nodes, and an account with the printed Role.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/suite"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 func TestOfManyRunsOnlyThoseThatDidNotPassHaveTheirPathsPrinted(t *testing.T) {

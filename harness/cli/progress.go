@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // progress tells how far a campaign is and when it will be done: in a log by a line for

@@ -9,12 +9,12 @@ import (
 
 	clocktesting "k8s.io/utils/clock/testing"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // noon is the time at which a test's command begins, in the zone of its clock.

@@ -9,13 +9,13 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/statefulset"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollout"
-	"reckon.dev/reckon/scenarios/rollout/faults"
-	"reckon.dev/reckon/scenarios/scripted"
-	"reckon.dev/reckon/scenarios/workload"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/kubernetes/scripted"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // A quarry is a kind of object that a search can be about.
@@ -55,8 +55,8 @@ func quarryOf(o plan.Overrides) quarry {
 
 func rolloutQuarry() quarry {
 	q := quarry{scenario: rollout.Scenario{}, component: scenario.ArgoRollouts, title: "Argo Rollouts",
-		all: faults.Usual(), usual: faults.Usual(), limited: moves.Overload, find: findInRollout}
-	q.all[moves.Missing] = moves.MissingLimit
+		all: rolloutsearch.Usual(), usual: rolloutsearch.Usual(), limited: runner.Overload, find: findInRollout}
+	q.all[runner.Missing] = runner.MissingLimit
 	q.read = readBy(rollouts.RulesFor)
 	q.name = func(s *sought) string {
 		if subject := s.params.(*rollout.Params).Subject; subject != nil {
@@ -68,10 +68,10 @@ func rolloutQuarry() quarry {
 }
 
 func findInRollout(ctx context.Context, s *sought) found {
-	on := func(version string, params any) *faults.Rollout {
-		return &faults.Rollout{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
+	on := func(version string, params any) *rolloutsearch.Rollout {
+		return &rolloutsearch.Rollout{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
 	}
-	var answer faults.Answer
+	var answer rolloutsearch.Answer
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
 		answer = r.Search(ctx, s.moves)
 	} else {
@@ -81,7 +81,7 @@ func findInRollout(ctx context.Context, s *sought) found {
 	for _, f := range answer.Faults {
 		w := wrong{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
 		// What only ends otherwise cannot be asked of one release.
-		if slices.ContainsFunc(f.Wrong, func(one faults.Wrong) bool { return one.What != faults.Otherwise }) {
+		if slices.ContainsFunc(f.Wrong, func(one rolloutsearch.Wrong) bool { return one.What != rolloutsearch.Otherwise }) {
 			w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
 		}
 		for _, move := range f.Script {

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"reckon.dev/reckon/harness/trust"
+	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
 // roleOutput is the output format that prints the RBAC objects for a command.

@@ -13,13 +13,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/nearest"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/results"
 )
 
@@ -54,7 +54,7 @@ func parseSource(arg string) (source, error) {
 	for pair := range strings.SplitSeq(list, ",") {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || value == "" || !slices.Contains(keys, key) {
-			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component", arg, pair, nearest.Hint(key, keys), strings.Join(chosenBy, ", "))
+			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component", arg, pair, suggest.Hint(key, keys), strings.Join(chosenBy, ", "))
 		}
 		if _, err := strconv.Atoi(value); key == "repetition" && err != nil && value != "odd" && value != "even" {
 			return out, fmt.Errorf("%s: repetition %q is none, expected a number, odd or even", arg, value)

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/campaign"
 	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // done begins a campaign of the rollback on every version and gives it the runs of the

@@ -16,9 +16,9 @@ import (
 	"syscall"
 	"testing"
 
-	"reckon.dev/reckon/harness/await"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/await"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // An interrupt ends the command with everything taken down, whatever it is at.

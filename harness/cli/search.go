@@ -17,16 +17,16 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/bounded"
-	"reckon.dev/reckon/harness/fleet"
-	"reckon.dev/reckon/harness/nearest"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/toolchain"
-	"reckon.dev/reckon/scenarios/rollout"
-	"reckon.dev/reckon/scenarios/rollout/faults"
-	"reckon.dev/reckon/scenarios/scripted"
-	"reckon.dev/reckon/scenarios/workload"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
+	"reckon.dev/reckon/scenarios/kubernetes/scripted"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 type searchFlags struct {
@@ -57,7 +57,7 @@ does the opposite of its name. Nothing can be left out of them. With --from and
 --to they are those that end otherwise on the new release, or go wrong there only.
 What is not found takes more moves than that, by the model.
 
-The moves of a Rollout: ` + faults.Vocabulary + `.
+The moves of a Rollout: ` + rolloutsearch.Vocabulary + `.
 
 Of a Deployment: ` + scripted.Vocabulary + `.
 
@@ -127,7 +127,7 @@ func (f *searchFlags) checkFile() error {
 	if f.file == "" {
 		return nil
 	}
-	if path, _, _ := strings.Cut(f.manifest(), "#"); path == fleet.Stdin {
+	if path, _, _ := strings.Cut(f.manifest(), "#"); path == manifest.Stdin {
 		return errors.New("--drill: a drill names its manifest by a file, and standard input is none: save it first")
 	}
 	if _, err := os.Stat(filepath.Dir(f.file)); err != nil {
@@ -155,11 +155,11 @@ func (f *searchFlags) limits(q quarry) (map[string]float64, error) {
 		name, text, given := strings.Cut(guard, "=")
 		limit, known := q.all[name]
 		if !known {
-			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, nearest.Hint(name, q.names()), strings.Join(q.names(), ", "))
+			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.Hint(name, q.names()), strings.Join(q.names(), ", "))
 		}
 		if given {
 			var err error
-			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{faults.Stuck, faults.Opposite, workload.Gap}, name) {
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{rolloutsearch.Stuck, rolloutsearch.Opposite, workload.Gap}, name) {
 				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.limited)
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // choose has a suite run the shard's cells of those that filters leave. What all shards

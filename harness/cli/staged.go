@@ -12,14 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/staged"
-	"reckon.dev/reckon/harness/trust"
-	"reckon.dev/reckon/harness/witness"
-	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/live/livedrill"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
 // stagedFlags are the flags of a drill on an existing cluster.
@@ -46,7 +46,7 @@ func (a *app) journals() (string, error) {
 }
 
 // stagedDrill is a drill for a Rollout on a cluster of somebody's, of which nothing was asked yet.
-func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*staged.Drill, error) {
+func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.Rollout, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
 		return nil, usage(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
@@ -66,15 +66,15 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*s
 		return nil, err
 	}
 	journals, err := a.journals()
-	return &staged.Drill{
-		Run: witness.Run{Site: witness.Site{Namespace: namespace}, Drill: p.Drill, Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
+	return &livedrill.Drill{
+		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill, Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
 			Production: params.ProductionReplicas, Reckon: ownVersion()},
 		Name: name, Script: params.Script, Journals: journals,
 	}, err
 }
 
 // loadStaged loads a drill for the Rollout that --rollout names, and the tier needed to run it.
-func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*staged.Drill, trust.Tier, error) {
+func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.Rollout == "" {
 		return nil, "", usage(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
 	}
@@ -83,7 +83,7 @@ func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allo
 		return nil, "", err
 	}
 	d.AllowDrift = allowDrift
-	tier, err := staged.Tier(d.Script)
+	tier, err := livedrill.Tier(d.Script)
 	return d, tier, usage(err)
 }
 
@@ -94,7 +94,7 @@ func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.
 		return err
 	}
 	if output == roleOutput {
-		return a.printRBAC(f.rbac, slices.Concat(staged.Rights(d.Namespace, d.Name, d.Script), d.OptionalRights(), d.ControllerRights(f.rbac.controllerNamespace)))
+		return a.printRBAC(f.rbac, slices.Concat(livedrill.Rights(d.Namespace, d.Name, d.Script), d.OptionalRights(), d.ControllerRights(f.rbac.controllerNamespace)))
 	}
 	if d.Site, d.Version, err = a.site(ctx, f.yoursFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
 		return err
@@ -103,13 +103,13 @@ func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.
 	if err != nil {
 		return barred(err)
 	}
-	lacks, err := d.Access.Missing(ctx, staged.Rights(d.Namespace, d.Name, d.Script))
+	lacks, err := d.Access.Missing(ctx, livedrill.Rights(d.Namespace, d.Name, d.Script))
 	if err != nil {
 		return barred(err)
 	}
 	if output == "json" {
 		return encode(a.Out, struct {
-			*staged.Plan
+			*livedrill.Plan
 			Hash string `json:"hash"`
 		}{p, p.Hash()})
 	}
@@ -123,7 +123,7 @@ func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.
 	return a.printStaged(p, prerequisites)
 }
 
-func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
+func (a *app) printStaged(p *livedrill.Plan, prerequisites []string) error {
 	page := a.page()
 	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill, p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
 	page.Text("", "")
@@ -139,10 +139,10 @@ func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
 	page.Text("", "")
 	page.Text("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
 		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
-	if slices.ContainsFunc(p.Moves, func(s staged.Step) bool { return s.Skipped }) {
+	if slices.ContainsFunc(p.Moves, func(s livedrill.Step) bool { return s.Skipped }) {
 		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
-	if slices.ContainsFunc(p.Moves, func(s staged.Step) bool { return s.Until != nil }) {
+	if slices.ContainsFunc(p.Moves, func(s livedrill.Step) bool { return s.Until != nil }) {
 		page.Text("", "until: the report shows the weight that was reached, which can be higher.")
 	}
 	page.Text("", "")
@@ -183,7 +183,7 @@ func (a *app) printStaged(p *staged.Plan, prerequisites []string) error {
 
 func number(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
 
-func leftOf(r staged.Rest) string {
+func leftOf(r livedrill.Rest) string {
 	text := fmt.Sprintf("%s has all traffic", r.Stable)
 	switch {
 	case r.Aborted:
@@ -223,7 +223,7 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 	}
 	code := worst(codes)
 	err = a.printStagedRun(result, f.output, code)
-	if staged.IsStop(playErr) {
+	if livedrill.IsStop(playErr) {
 		complaint(a.Err, "stopped: "+playErr.Error())
 	} else if playErr != nil {
 		complaint(a.Err, playErr.Error())
@@ -243,7 +243,7 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 }
 
 // printStagedRun prints the report of a drill, if it has one.
-func (a *app) printStagedRun(result staged.Result, output string, code int) error {
+func (a *app) printStagedRun(result livedrill.Result, output string, code int) error {
 	if result.Run.Verdict.Outcome == "" {
 		return nil
 	}
@@ -259,7 +259,7 @@ func (a *app) printStagedRun(result staged.Result, output string, code int) erro
 
 // codeOfStaged is that of a drill that did not come to its end.
 func codeOfStaged(ctx context.Context, err error) int {
-	_, ended := errors.AsType[*staged.EndedError](err)
+	_, ended := errors.AsType[*livedrill.EndedError](err)
 	switch {
 	case cluster.LeftOf(err) != nil:
 		return ExitCleanup
@@ -279,7 +279,7 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 	if err != nil {
 		return usage(err)
 	}
-	left, err := staged.Journals(dir, access.UID)
+	left, err := livedrill.Journals(dir, access.UID)
 	if err != nil {
 		return usage(err)
 	}
@@ -287,10 +287,10 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 		fmt.Fprintf(a.Out, "no drill left anything on %s\n", access.Context)
 		return nil
 	}
-	err = staged.Clean(ctx, left, func(j *staged.Journal) (*staged.Drill, error) {
+	err = livedrill.Clean(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
 		access, err := a.yours(f).Open(ctx, a.Clock.Now(), trust.Wish{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
-		return &staged.Drill{
-			Run: witness.Run{Site: witness.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Say: func(format string, args ...any) {
+		return &livedrill.Drill{
+			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock}, Version: j.Version, Say: func(format string, args ...any) {
 				fmt.Fprintf(a.Out, format+"\n", args...)
 			}},
 			Name: j.Name, Journals: dir,

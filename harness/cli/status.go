@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // status prints progress: plain lines, one for each change, so that a CI log

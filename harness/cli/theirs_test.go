@@ -38,8 +38,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/await"
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/util/testutil/await"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // theirs is a cluster that was made for these tests, and is somebody else's to the commands

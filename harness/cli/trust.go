@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/trust"
+	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
 // yoursFlags name a cluster that is somebody's.

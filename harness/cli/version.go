@@ -11,7 +11,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"reckon.dev/reckon/harness/toolchain"
+	"reckon.dev/reckon/harness/infra/toolchain"
 )
 
 func newVersion(a *app) *cobra.Command {

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/staged"
-	"reckon.dev/reckon/harness/trust"
-	"reckon.dev/reckon/harness/witness"
-	"reckon.dev/reckon/scenarios/seen"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/live/livedrill"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
 )
 
 type watchFlags struct {
@@ -32,12 +32,12 @@ type watchFlags struct {
 
 // rights are those that a watch takes.
 func (f *watchFlags) rights() []trust.Right {
-	site := witness.Site{Namespace: f.namespace}
+	site := livewatch.Site{Namespace: f.namespace}
 	if !f.all {
-		return slices.Concat(staged.ReadRights(site), site.OptionalRights(), site.ControllerRights(f.rbac.controllerNamespace))
+		return slices.Concat(livedrill.ReadRights(site), site.OptionalRights(), site.ControllerRights(f.rbac.controllerNamespace))
 	}
-	site.Controller = &witness.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
-	return staged.ReadRights(site)
+	site.Controller = &livewatch.Controller{Namespace: cmp.Or(f.rbac.controllerNamespace, "argo-rollouts")}
+	return livedrill.ReadRights(site)
 }
 
 func newWatch(a *app) *cobra.Command {
@@ -113,16 +113,16 @@ func release(versions []string) (string, error) {
 }
 
 // site opens a namespace of somebody's cluster, and finds which release of Argo Rollouts runs there.
-func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier trust.Tier, versions []string) (witness.Site, string, error) {
+func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
 	version, err := release(versions)
 	if err != nil {
-		return witness.Site{}, "", usage(err)
+		return livewatch.Site{}, "", usage(err)
 	}
 	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Namespace: namespace, Tier: tier})
 	if err != nil {
-		return witness.Site{}, "", err
+		return livewatch.Site{}, "", err
 	}
-	site := witness.Site{Access: access, Namespace: namespace, Clock: a.Clock}
+	site := livewatch.Site{Access: access, Namespace: namespace, Clock: a.Clock}
 	if version != "" {
 		return site, version, nil
 	}
@@ -131,7 +131,7 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 	case err == nil:
 		a.newStatus().line("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
 		return site, controller.Version, nil
-	case errors.Is(err, witness.ErrNoVersion) && site.LocalVersion() != "":
+	case errors.Is(err, livewatch.ErrNoVersion) && site.LocalVersion() != "":
 		return site, site.LocalVersion(), nil
 	}
 	return site, "", usage(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
@@ -143,7 +143,7 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 	if err != nil {
 		return err
 	}
-	site := witness.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
+	site := livewatch.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
 	if site.Controller, err = site.Find(ctx); err != nil {
 		return usage(fmt.Errorf("--all watches the controller's Deployment during an upgrade: %w", err))
 	}
@@ -152,8 +152,8 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 	return a.seen(out, dir, err, f)
 }
 
-func (a *app) watched(site witness.Site, f watchFlags, cell, version string) witness.Run {
-	return witness.Run{
+func (a *app) watched(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
+	return livewatch.Run{
 		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version, Gate: judge.Gate{Claims: "fail", Guards: "report"},
 		Results: f.results, Reckon: ownVersion(), Say: a.newStatus().line,
 	}
@@ -161,7 +161,7 @@ func (a *app) watched(site witness.Site, f watchFlags, cell, version string) wit
 
 // seen tells what came out of a watch.
 func (a *app) seen(out report.Run, dir engine.RunDir, err error, f watchFlags) error {
-	if errors.Is(err, seen.ErrNothing) {
+	if errors.Is(err, infer.ErrNothing) {
 		return &exitError{ExitInconclusive, fmt.Errorf("%s: %w", f.namespace, err)}
 	}
 	if err != nil {

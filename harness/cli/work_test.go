@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/suite"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // three is a plan of three cells with three runs each.

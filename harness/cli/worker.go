@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/campaign"
-	"reckon.dev/reckon/harness/engine"
-	"reckon.dev/reckon/harness/job"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/plan"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // newWorker is what the pods of `run --on` run. It ends well whatever the verdicts are: a

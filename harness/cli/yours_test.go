@@ -18,9 +18,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/await"
-	"reckon.dev/reckon/harness/staged"
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/await"
+	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/harness/workflow/live/livedrill"
 )
 
 // laneA is the steps of the service that staged-rollback is about.
@@ -56,12 +56,12 @@ func (s *shop) drill(name string) []string {
 }
 
 // planned shows a drill's plan.
-func (s *shop) planned(name string, flags ...string) (p staged.Plan, hash string) {
+func (s *shop) planned(name string, flags ...string) (p livedrill.Plan, hash string) {
 	s.t.Helper()
 	c := s.start(slices.Concat([]string{"plan", "-o", "json"}, s.drill(name), flags)...)
 	c.exits(0)
 	var out struct {
-		staged.Plan
+		livedrill.Plan
 		Hash string
 	}
 	if err := json.Unmarshal([]byte(c.stdout.String()), &out); err != nil {
@@ -196,7 +196,7 @@ func killed(t *testing.T, th *theirs, after int) {
 
 // left waits for the rest that the plan announces after the last write, and says which that was:
 // on a slow machine the drill may get further than a test meant it to.
-func (s *shop) left(p staged.Plan, found string) (writes int) {
+func (s *shop) left(p livedrill.Plan, found string) (writes int) {
 	s.t.Helper()
 	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
 		writes = min(len(s.writes()), len(p.Moves))
@@ -207,7 +207,7 @@ func (s *shop) left(p staged.Plan, found string) (writes int) {
 }
 
 // isLeft says whether the Rollout rests as a plan has announced.
-func isLeft(ro *v1alpha1.Rollout, want staged.Rest, found string) bool {
+func isLeft(ro *v1alpha1.Rollout, want livedrill.Rest, found string) bool {
 	is := func(hash, named string) bool {
 		return hash == named || hash != found && strings.HasPrefix(named, "new ")
 	}

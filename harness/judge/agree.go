@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Agree is the three-way check: the weight in the Rollout's status, that in the

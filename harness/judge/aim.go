@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Aim is the part of a client's requests that is meant for one version.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Extreme says which end of a series a Bound is about.

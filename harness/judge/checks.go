@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // view resolves a window and a series, and says when too little was seen.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Claim is one predicted statement with its basis.

@@ -1,6 +1,6 @@
 package judge
 
-import "reckon.dev/reckon/harness/series"
+import "reckon.dev/reckon/harness/recording/series"
 
 // Done: a step of the script ended as it was to. One that did not says why.
 type Done struct{ Step string }

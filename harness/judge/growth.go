@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Growth: by how much a counter, such as the reconciles of a controller, grows inside

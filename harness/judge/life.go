@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Lifeless says why it proves nothing that nothing happened in the interval: a part

@@ -1,6 +1,6 @@
 package judge
 
-import "reckon.dev/reckon/harness/series"
+import "reckon.dev/reckon/harness/recording/series"
 
 // LimitOf is the limit that a drill sets for a guard, or else the usual one.
 func LimitOf(limits map[string]float64, id string, usual float64) float64 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Measure is what a report tells of a client's requests without judging it.

@@ -2,7 +2,7 @@ package judge
 
 import (
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // RequestPanels draw the series of series.RequestDefinitions: the share of each

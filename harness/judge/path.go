@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Path: every change of the joint state of several series, in store order, is a

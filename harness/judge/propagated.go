@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Propagated: every change of one series is followed by the same value of

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Counted says which requests a check counts.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // Share: requests are answered in proportion to the weight that was delivered.

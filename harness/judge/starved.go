@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // A pod is starved that stands still for starvedFor within starvedWithin: scripts take half a

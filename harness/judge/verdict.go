@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // VerdictFormat names the schema of verdict.json.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/judge/findings"
 )
 
 // Check writes what a check found for a terminal: each cause once, the worst first.

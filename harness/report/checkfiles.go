@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/judge/findings"
 )
 
 // CheckFormat names the schema of the JSON of a check.

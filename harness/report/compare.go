@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/compare"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/rank"
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // Comparison writes what differs for a terminal. Where nothing does, and every cell
@@ -191,7 +191,7 @@ func howSo(d compare.Difference) string {
 }
 
 // shiftText prints a shift with its interval: "+1.2 s (0.9 to 1.6)".
-func shiftText(s rank.Shift, unit string) string {
+func shiftText(s stats.Shift, unit string) string {
 	if unit != "" {
 		unit = " " + unit
 	}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/compare"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/compare"
 )
 
 var comparePage = parsed("compare.html.tmpl")

@@ -8,7 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 const gatewayClient = "grpc"

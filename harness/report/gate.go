@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/gate"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/judge/gate"
 )
 
 // Gate writes a gate's decision for a terminal: a line for each cell, and then what

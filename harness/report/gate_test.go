@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/compare"
-	"reckon.dev/reckon/harness/gate"
-	"reckon.dev/reckon/harness/golden"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/rank"
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/stats"
+	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
 // compared is a comparison with one cell of each kind.
@@ -50,15 +50,15 @@ func compared() compare.Comparison {
 	flaky.Varies = []compare.Varied{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2", Unsure: true, Held: &[2]compare.Share{{K: 2, N: 2}, {K: 1, N: 2}}}}
 	slower.Differences = []compare.Difference{{
 		Kind: compare.Duration, Of: "step go", Basis: compare.OnRuns, A: compare.Saw{Observed: "1 s"}, B: compare.Saw{Observed: "2 s"},
-		Unit: "s", Shift: &rank.Shift{N: 4, M: 4, Median: 1, Low: 0.9, High: 1.25, Bounded: true, P: 0.03},
+		Unit: "s", Shift: &stats.Shift{N: 4, M: 4, Median: 1, Low: 0.9, High: 1.25, Bounded: true, P: 0.03},
 	}}
 	unsettled.Unsettled = []compare.Difference{{
 		Kind: compare.Order, Of: "weight = 100", Basis: compare.TooFew, A: compare.Saw{Observed: "before pods = 2"}, B: compare.Saw{Observed: "after pods = 2"},
 	}, {
-		Kind: compare.Duration, Of: "step stop", Basis: compare.TooFew, A: compare.Saw{Observed: "1 s"}, B: compare.Saw{Observed: "2 s"}, Unit: "s", Shift: &rank.Shift{Median: 1},
+		Kind: compare.Duration, Of: "step stop", Basis: compare.TooFew, A: compare.Saw{Observed: "1 s"}, B: compare.Saw{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
 	}}
 	return compare.Comparison{
-		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: rank.Alpha, Enough: 4,
+		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: stats.Alpha, Enough: 4,
 		Cells: []compare.Cell{known, unknown, worse, flaky, slower, unsettled, cell("same")}, OnlyA: []compare.Name{{Cell: "gone", Provider: "embedded"}},
 	}
 }

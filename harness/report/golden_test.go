@@ -5,8 +5,8 @@ import (
 	"io"
 	"testing"
 
-	"reckon.dev/reckon/harness/golden"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
 // variants are all outcomes, in the order of the exit codes.

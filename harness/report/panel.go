@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // panel is one plot of the chart.

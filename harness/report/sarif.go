@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"reckon.dev/reckon/harness/findings"
+	"reckon.dev/reckon/harness/judge/findings"
 )
 
 // SARIF, as far as code scanning reads it

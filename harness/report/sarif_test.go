@@ -20,7 +20,7 @@ import (
 func TestSARIFFollowsItsSchema(t *testing.T) {
 	t.Parallel()
 	schema := compiled(t, sarifSchema(t))
-	text, err := os.ReadFile("../check/testdata/fleet.sarif")
+	text, err := os.ReadFile("../workflow/check/testdata/fleet.sarif")
 	if err != nil {
 		t.Fatal(err)
 	}

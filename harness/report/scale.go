@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // timeScale maps receipt times to percent of the chart's width. Percent, not

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 // What was measured of the requests, and where weights and answers did not agree,

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/model/mesh"
-	"reckon.dev/reckon/harness/model/release"
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/model/k8sversion"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
@@ -70,12 +70,12 @@ func unreadNote(component, version string) string {
 		rules, read = rollouts.RulesFor(version)
 		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
 	case Kubernetes:
-		_, read = release.Find(version)
+		_, read = k8sversion.Find(version)
 		name = "Kubernetes"
 	case ControllerManager:
-		_, read = release.Find(version)
+		_, read = k8sversion.Find(version)
 	case Istiod:
-		read, nearest = mesh.IsRead(version), "the nearest modelled source, "+mesh.Source
+		read, nearest = connmodel.IsRead(version), "the nearest modelled source, "+connmodel.Source
 	}
 	if read {
 		return ""
@@ -85,8 +85,8 @@ func unreadNote(component, version string) string {
 
 // UnconfirmedNote returns a note if no run has confirmed the rules for a version, and "" otherwise.
 func UnconfirmedNote(component, version string) string {
-	if component != Kubernetes && component != ControllerManager || release.IsConfirmed(version) {
+	if component != Kubernetes && component != ControllerManager || k8sversion.IsConfirmed(version) {
 		return ""
 	}
-	return release.Unconfirmed
+	return k8sversion.Unconfirmed
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"reckon.dev/reckon/harness/nearest"
+	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // Param describes one parameter of a scenario.
@@ -141,7 +141,7 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 		}
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
-		return Refuse(name, "%q is unknown, expected %s%s", v.String(), bounds(f), nearest.Hint(v.String(), strings.Split(enum, ",")))
+		return Refuse(name, "%q is unknown, expected %s%s", v.String(), bounds(f), suggest.Hint(v.String(), strings.Split(enum, ",")))
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package scenario
 import (
 	"time"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 )
 
 // Requests are the parameters of scenarios that send requests to their workload

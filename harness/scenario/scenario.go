@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"reckon.dev/reckon/harness/cluster"
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // Component names used over the whole project.
@@ -73,7 +73,7 @@ type Scenario interface {
 	Predict(in Input) (judge.Prediction, error)
 	// Script brings the situation about. An error means that the run is invalid;
 	// what the components do wrong is for the judge, not for the script.
-	Script(ctx context.Context, params any, st *stage.Stage) error
+	Script(ctx context.Context, params any, st *driver.Stage) error
 	// Expected is how long the script takes when all goes as predicted.
 	Expected(params any) time.Duration
 }

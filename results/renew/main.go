@@ -15,11 +15,11 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/engine"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/results"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/engine"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/model/mesh"
-	"reckon.dev/reckon/harness/series"
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 const (
@@ -60,7 +60,7 @@ func (b banded) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 // byChance is the greatest CoV of connections that chose evenly.
-func byChance(f mesh.Fleet) float64 { return f.Floor() + rare*f.FloorSpread() }
+func byChance(f connmodel.Fleet) float64 { return f.Floor() + rare*f.FloorSpread() }
 
 // chance bounds the readings at which nothing but chance is left.
 func (f *Fleet) chance(set *series.Set) ([]bound, error) {
@@ -71,7 +71,7 @@ func (f *Fleet) chance(set *series.Set) ([]bound, error) {
 	var out []bound
 	for _, i := range f.settled() {
 		p, _ := connected.At(f.Readings[i])
-		out = append(out, bound{at: f.Readings[i], high: byChance(mesh.Fleet{Connections: int(p.Value.Num), Replicas: f.there(i)})})
+		out = append(out, bound{at: f.Readings[i], high: byChance(connmodel.Fleet{Connections: int(p.Value.Num), Replicas: f.there(i)})})
 	}
 	return out, nil
 }
@@ -85,11 +85,11 @@ func (f *Fleet) course(*series.Set) ([]bound, error) {
 	}
 	for _, went := range f.moments(func(r Replica) bool { return r.To+1 < len(f.Readings) }) {
 		for _, came := range f.moments(func(r Replica) bool { return r.From > 0 }) {
-			bands, err := mesh.Simulate(context.Background(), f.plan(went, came), runs, 1)
+			bands, err := connmodel.Simulate(context.Background(), f.plan(went, came), runs, 1)
 			if err != nil {
 				return nil, err
 			}
-			for i, b := range bands.Curve(mesh.CoV) {
+			for i, b := range bands.Curve(connmodel.CoV) {
 				out[i].low, out[i].high = min(out[i].low, b.Mean-rare*b.SD), max(out[i].high, b.Mean+rare*b.SD)
 			}
 		}
@@ -114,19 +114,19 @@ func (f *Fleet) moments(did func(Replica) bool) []moment {
 	}
 }
 
-func (f *Fleet) plan(went, came moment) mesh.Plan {
-	out := mesh.Plan{
+func (f *Fleet) plan(went, came moment) connmodel.Plan {
+	out := connmodel.Plan{
 		Connections: f.First, Replicas: f.there(0), Lifetime: f.settings().Lifetime(), RequestLimit: f.settings().Limit(),
-		Start: mesh.Equilibrium, Gap: mesh.EnvoyGap, Readings: f.Readings,
+		Start: connmodel.Equilibrium, Gap: connmodel.EnvoyGap, Readings: f.Readings,
 	}
 	for i, r := range f.Replicas {
 		ready := time.Duration(0)
 		if r.From > 0 {
 			ready = came(r.From)
-			out.Events = append(out.Events, mesh.Ready(ready)...)
+			out.Events = append(out.Events, connmodel.Ready(ready)...)
 		}
 		if r.To+1 < len(f.Readings) {
-			out.Events = append(out.Events, mesh.Leave(max(ready+time.Millisecond, went(r.To+1)), mesh.Cut(), i)...)
+			out.Events = append(out.Events, connmodel.Leave(max(ready+time.Millisecond, went(r.To+1)), connmodel.Cut(), i)...)
 		}
 	}
 	return out

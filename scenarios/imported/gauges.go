@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/model/mesh"
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/controlplane"
+	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
 // A Fleet is istiod as its gauges of connections tell it. Samples are those of each replica, by
@@ -52,33 +52,33 @@ func (Gauges) Defaults() any   { return &Fleet{} }
 func (Gauges) Predict(in scenario.Input) (judge.Prediction, error) {
 	f := in.Params.(*Fleet)
 	out := judge.Prediction{
-		Model: controlplane.Model, Definitions: f.definitions(),
-		Notes: []string{notAsked("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+controlplane.WithoutGuard,
+		Model: connections.Model, Definitions: f.definitions(),
+		Notes: []string{notAsked("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+connections.WithoutGuard,
 			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.Step))},
 		Chart: judge.Chart{Panels: []judge.Panel{
 			{Title: "Connections of each replica", Unit: "connections", Each: series.ConnectionsToName("")},
 			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.CoVName, Label: "observed"}}},
 		}},
 	}
-	ask := func(id, sentence string, rule mesh.Rule, check judge.Check, why string) {
+	ask := func(id, sentence string, rule connmodel.Rule, check judge.Check, why string) {
 		if f.ConnectionAge == 0 {
 			why = "gauges do not tell keepaliveMaxServerConnectionAge: --connection-age does"
 		}
-		if law, _ := mesh.LawOf(rule); why == "" {
+		if law, _ := connmodel.LawOf(rule); why == "" {
 			out.Claims = append(out.Claims, judge.Claim{ID: id, Sentence: sentence, Basis: []string{law.String()}, Check: check})
 		} else {
 			out.Notes = append(out.Notes, notAsked(id, why))
 		}
 	}
 	ask("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
-		mesh.RulePlateau, banded{"within the model's runs", f.course}, f.courseless())
+		connmodel.RulePlateau, banded{"within the model's runs", f.course}, f.courseless())
 	ask("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
-		mesh.RuleHardEnd, banded{fmt.Sprintf("after %s", f.settles()), f.chance}, f.unsettled())
-	if f.Hottest > controlplane.UsualHottest {
-		id := controlplane.HottestGuard
-		out.Guards = []judge.Guard{{ID: id, Sentence: controlplane.Base{}.Guards()[id], Series: series.MaxMeanName, Limit: controlplane.UsualHottest}}
+		connmodel.RuleHardEnd, banded{fmt.Sprintf("after %s", f.settles()), f.chance}, f.unsettled())
+	if f.Hottest > connections.UsualHottest {
+		id := connections.HottestGuard
+		out.Guards = []judge.Guard{{ID: id, Sentence: connections.Base{}.Guards()[id], Series: series.MaxMeanName, Limit: connections.UsualHottest}}
 	} else {
-		out.Notes = append(out.Notes, notAsked("guard "+controlplane.HottestGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.Hottest)))
+		out.Notes = append(out.Notes, notAsked("guard "+connections.HottestGuard, fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.Hottest)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
@@ -98,8 +98,8 @@ func (f *Fleet) definitions() []series.Definition {
 	return out
 }
 
-func (f *Fleet) settings() controlplane.Fleet {
-	return controlplane.Fleet{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
+func (f *Fleet) settings() connections.Fleet {
+	return connections.Fleet{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
 }
 
 // there is how many replicas a reading has.
@@ -159,7 +159,7 @@ func (f *Fleet) courseless() string {
 	switch {
 	case 10*f.Most > 11*f.First || 10*f.Last < 9*f.First:
 		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Most, f.Last)
-	case f.FirstCoV > byChance(mesh.Fleet{Connections: f.First, Replicas: f.there(0)}):
+	case f.FirstCoV > byChance(connmodel.Fleet{Connections: f.First, Replicas: f.there(0)}):
 		return "the first reading is uneven already: export from before what happened"
 	}
 	return ""

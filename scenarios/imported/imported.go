@@ -8,9 +8,9 @@ import (
 	"errors"
 	"time"
 
-	"reckon.dev/reckon/harness/cluster"
-	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/harness/stage"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // NotAsked begins the notes of what evidence cannot answer.
@@ -23,11 +23,11 @@ type past struct{}
 
 var errPast = errors.New("what was imported cannot be played")
 
-func (past) Needs(any) cluster.Capabilities                  { return cluster.Existing.Offers }
-func (past) Components(cluster.Capabilities) []string        { return nil }
-func (past) Check(any, map[string]string) error              { return errPast }
-func (past) Script(context.Context, any, *stage.Stage) error { return errPast }
-func (past) Expected(any) time.Duration                      { return 0 }
+func (past) Needs(any) cluster.Capabilities                   { return cluster.Existing.Offers }
+func (past) Components(cluster.Capabilities) []string         { return nil }
+func (past) Check(any, map[string]string) error               { return errPast }
+func (past) Script(context.Context, any, *driver.Stage) error { return errPast }
+func (past) Expected(any) time.Duration                       { return 0 }
 
 // sampled defines the series of the samples of its name.
 func sampled(name, unit, doc string) series.Definition {

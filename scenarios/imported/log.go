@@ -7,17 +7,17 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/series"
-	"reckon.dev/reckon/scenarios/moves"
-	"reckon.dev/reckon/scenarios/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // Samples of a log.
 const (
 	Weight    = "weight"
 	Available = "canary-available"
-	Overload  = moves.Overload
+	Overload  = runner.Overload
 )
 
 // An Update is one revision of a Rollout, as the controller's log tells it.
@@ -67,7 +67,7 @@ func (Log) Predict(in scenario.Input) (judge.Prediction, error) {
 		u.claim(&out, version)
 	}
 	if u.Loads {
-		out.Guards = []judge.Guard{{ID: Overload, Sentence: "load on each available canary pod stays at or below the limit", Series: Overload, Limit: moves.OverloadLimit}}
+		out.Guards = []judge.Guard{{ID: Overload, Sentence: "load on each available canary pod stays at or below the limit", Series: Overload, Limit: runner.OverloadLimit}}
 	} else {
 		out.Notes = append(out.Notes, notAsked("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
 	}

@@ -3,11 +3,11 @@ package deployment
 import (
 	"slices"
 
-	"reckon.dev/reckon/harness/model/source"
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // A Basis is where a rule was read, a path in github.com/kubernetes/kubernetes.
-type Basis = source.Basis
+type Basis = sourceref.Basis
 
 // A Rule names one place in the controller, whatever its line at a tag.
 type Rule string
@@ -56,32 +56,32 @@ const (
 )
 
 // places have one line for each group, oldest first.
-var places = map[Rule]source.Place{
-	RuleCreate:         source.PlaceOf(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for", 214, 220, 220, 220),
-	RuleNew:            source.PlaceOf(rollingGo, "the new ReplicaSet first; a pass that scaled it does nothing else", 68, 68, 68, 68),
-	RuleUnhealthy:      source.PlaceOf(rollingGo, "unavailable pods of old ReplicaSets go first, up to maxScaledDown", 155, 155, 155, 155),
-	RuleOld:            source.PlaceOf(rollingGo, "old pods go while more are available than must be", 193, 193, 193, 193),
-	RuleProportional:   source.PlaceOf(syncGo, "several active ReplicaSets share a change of size", 326, 332, 332, 332),
-	RuleOnly:           source.PlaceOf(syncGo, "the only active ReplicaSet, or the latest, takes the whole size", 304, 310, 310, 310),
-	RuleSaturated:      source.PlaceOf(syncGo, "a full new ReplicaSet: old ones to 0", 314, 320, 320, 320),
-	RuleRecreateDown:   source.PlaceOf(recreateGo, "all old ReplicaSets to 0 in one pass", 78, 78, 78, 78),
-	RuleRecreateUp:     source.PlaceOf(recreateGo, "then the new one to its whole size", 129, 129, 129, 129),
-	RuleRecreateWait:   source.PlaceOf(recreateGo, "not before the last old pod has ended, terminating ones included", 99, 99, 99, 99),
-	RuleFenceposts:     source.PlaceOf(utilGo, "surge rounded up, unavailable down, both 0 is unavailable 1", 887, 887, 887, 883),
-	RuleNewSize:        source.PlaceOf(utilGo, "counts spec.replicas, not pods", 820, 820, 820, 817),
-	RuleMaxUnavailable: source.PlaceOf(utilGo, "at most replicas, 0 when not rolling", 447, 447, 447, 446),
-	RuleScalingEvent:   source.PlaceOf(syncGo, "an active ReplicaSet's desired-replicas annotation differs from spec.replicas", 534, 540, 539, 538),
-	RuleFraction:       source.PlaceOf(utilGo, "share of a ReplicaSet in a change of size", 502, 502, 502, 501),
-	RuleScaledDown:     source.PlaceOf(rollingGo, "0 or less ends the pass", 129, 129, 129, 129),
-	RuleProgressing:    source.PlaceOf(utilGo, "more updated, ready or available pods, or fewer old ones", 755, 755, 755, 752),
-	RuleComplete:       source.PlaceOf(utilGo, "all pods new and available, none else", 744, 744, 744, 741),
-	RuleTimedOut:       source.PlaceOf(utilGo, "lastUpdateTime + progressDeadlineSeconds is before now", 774, 774, 774, 771),
-	RuleRequeue:        source.PlaceOf(progressGo, "one second after the deadline", 160, 160, 160, 160),
-	RuleAvailable:      source.PlaceOf(availableGo, "ready for minReadySeconds, by a time stamp of whole seconds", 306, 283, 283, 283),
-	RuleRevision:       source.PlaceOf(utilGo, "the new ReplicaSet takes the highest revision + 1", 232, 232, 232, 232),
-	RuleCleanup:        source.PlaceOf(syncGo, "old ReplicaSets beyond revisionHistoryLimit, lowest revision first", 437, 443, 442, 441),
-	RulePodOrder:       source.PlaceOf(controlGo, "pods that are not ready go first", 836, 835, 843, 843),
-	RuleTemplate:       source.PlaceOf(utilGo, "the oldest ReplicaSet with the wanted template", 629, 629, 629, 626),
+var places = map[Rule]sourceref.Place{
+	RuleCreate:         sourceref.PlaceOf(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for", 214, 220, 220, 220),
+	RuleNew:            sourceref.PlaceOf(rollingGo, "the new ReplicaSet first; a pass that scaled it does nothing else", 68, 68, 68, 68),
+	RuleUnhealthy:      sourceref.PlaceOf(rollingGo, "unavailable pods of old ReplicaSets go first, up to maxScaledDown", 155, 155, 155, 155),
+	RuleOld:            sourceref.PlaceOf(rollingGo, "old pods go while more are available than must be", 193, 193, 193, 193),
+	RuleProportional:   sourceref.PlaceOf(syncGo, "several active ReplicaSets share a change of size", 326, 332, 332, 332),
+	RuleOnly:           sourceref.PlaceOf(syncGo, "the only active ReplicaSet, or the latest, takes the whole size", 304, 310, 310, 310),
+	RuleSaturated:      sourceref.PlaceOf(syncGo, "a full new ReplicaSet: old ones to 0", 314, 320, 320, 320),
+	RuleRecreateDown:   sourceref.PlaceOf(recreateGo, "all old ReplicaSets to 0 in one pass", 78, 78, 78, 78),
+	RuleRecreateUp:     sourceref.PlaceOf(recreateGo, "then the new one to its whole size", 129, 129, 129, 129),
+	RuleRecreateWait:   sourceref.PlaceOf(recreateGo, "not before the last old pod has ended, terminating ones included", 99, 99, 99, 99),
+	RuleFenceposts:     sourceref.PlaceOf(utilGo, "surge rounded up, unavailable down, both 0 is unavailable 1", 887, 887, 887, 883),
+	RuleNewSize:        sourceref.PlaceOf(utilGo, "counts spec.replicas, not pods", 820, 820, 820, 817),
+	RuleMaxUnavailable: sourceref.PlaceOf(utilGo, "at most replicas, 0 when not rolling", 447, 447, 447, 446),
+	RuleScalingEvent:   sourceref.PlaceOf(syncGo, "an active ReplicaSet's desired-replicas annotation differs from spec.replicas", 534, 540, 539, 538),
+	RuleFraction:       sourceref.PlaceOf(utilGo, "share of a ReplicaSet in a change of size", 502, 502, 502, 501),
+	RuleScaledDown:     sourceref.PlaceOf(rollingGo, "0 or less ends the pass", 129, 129, 129, 129),
+	RuleProgressing:    sourceref.PlaceOf(utilGo, "more updated, ready or available pods, or fewer old ones", 755, 755, 755, 752),
+	RuleComplete:       sourceref.PlaceOf(utilGo, "all pods new and available, none else", 744, 744, 744, 741),
+	RuleTimedOut:       sourceref.PlaceOf(utilGo, "lastUpdateTime + progressDeadlineSeconds is before now", 774, 774, 774, 771),
+	RuleRequeue:        sourceref.PlaceOf(progressGo, "one second after the deadline", 160, 160, 160, 160),
+	RuleAvailable:      sourceref.PlaceOf(availableGo, "ready for minReadySeconds, by a time stamp of whole seconds", 306, 283, 283, 283),
+	RuleRevision:       sourceref.PlaceOf(utilGo, "the new ReplicaSet takes the highest revision + 1", 232, 232, 232, 232),
+	RuleCleanup:        sourceref.PlaceOf(syncGo, "old ReplicaSets beyond revisionHistoryLimit, lowest revision first", 437, 443, 442, 441),
+	RulePodOrder:       sourceref.PlaceOf(controlGo, "pods that are not ready go first", 836, 835, 843, 843),
+	RuleTemplate:       sourceref.PlaceOf(utilGo, "the oldest ReplicaSet with the wanted template", 629, 629, 629, 626),
 }
 
 // Basis says where the group's rule is written. It is empty for an unknown rule.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/tier"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // oracleViews is how many random views the model and the real controller are compared in.
@@ -89,7 +89,7 @@ func ofRelease(pin []byte, release string) []byte {
 func buildOracle(t *testing.T, release string) string {
 	t.Helper()
 	dir := t.TempDir()
-	pins := filepath.Join("..", "..", "toolchain", "pins", "kubernetes")
+	pins := filepath.Join("..", "..", "infra", "toolchain", "pins", "kubernetes")
 	for from, to := range map[string]string{
 		filepath.Join(pins, "go.mod.pin"):                  "go.mod",
 		filepath.Join(pins, "go.sum.pin"):                  "go.sum",

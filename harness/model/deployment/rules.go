@@ -3,7 +3,7 @@ package deployment
 import (
 	"fmt"
 
-	"reckon.dev/reckon/harness/model/release"
+	"reckon.dev/reckon/harness/model/k8sversion"
 )
 
 // A Group is a range of releases whose Deployment controller behaves the same.
@@ -63,7 +63,7 @@ func RulesForGroup(group Group) Rules {
 // gets the nearest group with known false, and so does anything that is not a release
 // (a directory build), which gets the newest.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := release.Find(version, begins...)
+	group, known := k8sversion.Find(version, begins...)
 	return RulesForGroup(Groups()[group]), known
 }
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"reckon.dev/reckon/harness/model/source"
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // A Rule names one place in the API server or the controller, whatever its line at a tag.
@@ -36,21 +36,21 @@ const (
 )
 
 // places have one line for each group.
-var places = map[Rule]source.Place{
-	RuleNoBudget:  source.PlaceOf(evictionGo, "", 231, 231, 231, 232),
-	RuleMany:      source.PlaceOf(evictionGo, "", 223, 223, 223, 224),
-	RuleAlways:    source.PlaceOf(evictionGo, "", 241, 241, 241, 242),
-	RuleIfHealthy: source.PlaceOf(evictionGo, "", 247, 247, 247, 248),
-	RuleSpent:     source.PlaceOf(evictionGo, "", 435, 435, 435, 446),
-	RuleCause:     source.PlaceOf(evictionGo, "", 437, 437, 444, 455),
-	RuleCharge:    source.PlaceOf(evictionGo, "", 441, 441, 460, 471),
-	RuleDelete:    source.PlaceOf(evictionGo, "", 301, 301, 301, 302),
-	RuleExpected:  source.PlaceOf(disruptionGo, "", 806, 808, 813, 815),
-	RuleHealthy:   source.PlaceOf(disruptionGo, "", 912, 914, 919, 921),
-	RuleDisrupted: source.PlaceOf(disruptionGo, "", 932, 934, 939, 941),
-	RuleAllowed:   source.PlaceOf(disruptionGo, "", 996, 998, 1003, 1005),
-	RuleObserved:  source.PlaceOf(disruptionGo, "", 989, 991, 996, 998),
-	RuleActive:    source.PlaceOf(replicaSetGo, "", 715, 738, 804, 804),
+var places = map[Rule]sourceref.Place{
+	RuleNoBudget:  sourceref.PlaceOf(evictionGo, "", 231, 231, 231, 232),
+	RuleMany:      sourceref.PlaceOf(evictionGo, "", 223, 223, 223, 224),
+	RuleAlways:    sourceref.PlaceOf(evictionGo, "", 241, 241, 241, 242),
+	RuleIfHealthy: sourceref.PlaceOf(evictionGo, "", 247, 247, 247, 248),
+	RuleSpent:     sourceref.PlaceOf(evictionGo, "", 435, 435, 435, 446),
+	RuleCause:     sourceref.PlaceOf(evictionGo, "", 437, 437, 444, 455),
+	RuleCharge:    sourceref.PlaceOf(evictionGo, "", 441, 441, 460, 471),
+	RuleDelete:    sourceref.PlaceOf(evictionGo, "", 301, 301, 301, 302),
+	RuleExpected:  sourceref.PlaceOf(disruptionGo, "", 806, 808, 813, 815),
+	RuleHealthy:   sourceref.PlaceOf(disruptionGo, "", 912, 914, 919, 921),
+	RuleDisrupted: sourceref.PlaceOf(disruptionGo, "", 932, 934, 939, 941),
+	RuleAllowed:   sourceref.PlaceOf(disruptionGo, "", 996, 998, 1003, 1005),
+	RuleObserved:  sourceref.PlaceOf(disruptionGo, "", 989, 991, 996, 998),
+	RuleActive:    sourceref.PlaceOf(replicaSetGo, "", 715, 738, 804, 804),
 }
 
 // AllRules lists the rules.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 // Policy is spec.unhealthyPodEvictionPolicy; it is about pods that run and are not ready.
@@ -21,9 +21,9 @@ const (
 // pkg/apis/policy/validation/validation.go:53
 type Budget struct {
 	Name           string
-	MinAvailable   *share.Share `json:",omitempty"`
-	MaxUnavailable *share.Share `json:",omitempty"`
-	Policy         Policy       `json:",omitempty"`
+	MinAvailable   *intorpercent.Share `json:",omitempty"`
+	MaxUnavailable *intorpercent.Share `json:",omitempty"`
+	Policy         Policy              `json:",omitempty"`
 }
 
 // Phase is status.phase of a pod.

@@ -10,7 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/model/disruption/modeltest"
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 func TestCorpus(t *testing.T) { modeltest.RunCorpus(t, "testdata") }
@@ -22,7 +22,7 @@ func running(name string) disruption.Pod {
 }
 
 func minAvailable(n int) disruption.Budget {
-	return disruption.Budget{Name: "b1", MinAvailable: &share.Share{Value: n}}
+	return disruption.Budget{Name: "b1", MinAvailable: &intorpercent.Share{Value: n}}
 }
 
 // The case of upstream's TestUpdateDisruptedPods.
@@ -85,9 +85,9 @@ func TestVersions(t *testing.T) {
 }
 
 func genBudget(t *rapid.T) disruption.Budget {
-	limit := share.Share{Value: rapid.IntRange(0, 12).Draw(t, "limit")}
+	limit := intorpercent.Share{Value: rapid.IntRange(0, 12).Draw(t, "limit")}
 	if rapid.Bool().Draw(t, "percent") {
-		limit = share.Share{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
+		limit = intorpercent.Share{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
 	}
 	b := disruption.Budget{Name: "b1", Policy: rapid.SampledFrom([]disruption.Policy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
 	if rapid.Bool().Draw(t, "minAvailable") {

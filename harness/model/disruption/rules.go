@@ -1,6 +1,6 @@
 package disruption
 
-import "reckon.dev/reckon/harness/model/release"
+import "reckon.dev/reckon/harness/model/k8sversion"
 
 // Rules is plain data: one field for each behaviour that differs between versions. What is
 // answered, and when, is the same in all releases that were read; only texts differ.
@@ -26,7 +26,7 @@ var (
 // RulesFor returns the rules of a release such as "v1.37.2"; what nobody read, or is not a
 // release, gets the nearest with known false.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := release.Find(version, begins...)
+	group, known := k8sversion.Find(version, begins...)
 	return Rules{group: group, TellsReason: group >= 2, CauseOnForbidden: group >= 3}, known
 }
 

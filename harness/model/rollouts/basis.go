@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 
-	"reckon.dev/reckon/harness/model/source"
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // A Basis is where a rule was read, a path in github.com/argoproj/argo-rollouts.
-type Basis = source.Basis
+type Basis = sourceref.Basis
 
 // A Rule names one place in the controller, whatever its line at a tag.
 type Rule string

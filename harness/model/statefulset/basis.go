@@ -3,11 +3,11 @@ package statefulset
 import (
 	"slices"
 
-	"reckon.dev/reckon/harness/model/source"
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // A Basis is where a rule was read, a path in github.com/kubernetes/kubernetes.
-type Basis = source.Basis
+type Basis = sourceref.Basis
 
 // A Rule names one place in the controller, whatever its line at a tag.
 type Rule string
@@ -44,23 +44,23 @@ const (
 
 // places have one line for each group, oldest first. Where a group has the gate on, update
 // and budget are those of the other function.
-var places = map[Rule]source.Place{
-	RuleMissing:        source.PlaceOf(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
-	RuleOrdered:        source.PlaceOf(controlGo, "an ordered set stops at the first pod that is not available", 436, 436, 488, 487, 481, 485, 485),
-	RulePartition:      source.PlaceOf(controlGo, "the update ends at the partition", 677, 677, 729, 767, 711, 828, 879),
-	RuleRevisionFor:    source.PlaceOf(utilsGo, "below the partition a pod is made at the current revision, else at that of the template", 536, 536, 536, 532, 533, 538, 538),
-	RuleSameRevision:   source.PlaceOf(controlGo, "a template that was there before is that revision again", 241, 241, 290, 291, 291, 295, 295),
-	RuleUpdate:         source.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
-	RuleUpdateParallel: source.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
-	RuleBroken:         source.PlaceOf(controlGo, "unavailable pods of an old revision go first, whatever the budget", 0, 0, 0, 0, 0, 882, 940),
-	RuleBudget:         source.PlaceOf(controlGo, "not while too many pods are unavailable", 696, 696, 748, 792, 728, 863, 921),
-	RuleMaxUnavailable: source.PlaceOf(utilsGo, "a percentage goes down, but never below 1", 691, 691, 691, 687, 688, 700, 702),
-	RuleFeature:        source.PlaceOf(featuresGo, "whether MaxUnavailableStatefulSet is on", 1507, 1468, 1474, 1515, 1672, 1839, 1874),
-	RuleField:          source.PlaceOf(strategyGo, "without the gate the API server drops maxUnavailable", 126, 126, 126, 121, 121, 121, 124),
-	RuleComplete:       source.PlaceOf(utilsGo, "the current revision moves on when all pods are updated and ready", 642, 642, 642, 638, 639, 645, 645),
-	RuleObserved:       source.PlaceOf(controlGo, "the status says which generation it speaks of", 539, 539, 591, 586, 574, 585, 630),
-	RuleBudgetRange:    source.PlaceOf(controlGo, "maxUnavailable applies to the pods from the partition up", 0, 0, 0, 0, 0, 0, 887),
-	RuleScaleDownFirst: source.PlaceOf(controlGo, "a Parallel set deletes surplus pods before it creates missing ones", 0, 0, 0, 0, 0, 0, 747),
+var places = map[Rule]sourceref.Place{
+	RuleMissing:        sourceref.PlaceOf(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
+	RuleOrdered:        sourceref.PlaceOf(controlGo, "an ordered set stops at the first pod that is not available", 436, 436, 488, 487, 481, 485, 485),
+	RulePartition:      sourceref.PlaceOf(controlGo, "the update ends at the partition", 677, 677, 729, 767, 711, 828, 879),
+	RuleRevisionFor:    sourceref.PlaceOf(utilsGo, "below the partition a pod is made at the current revision, else at that of the template", 536, 536, 536, 532, 533, 538, 538),
+	RuleSameRevision:   sourceref.PlaceOf(controlGo, "a template that was there before is that revision again", 241, 241, 290, 291, 291, 295, 295),
+	RuleUpdate:         sourceref.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
+	RuleUpdateParallel: sourceref.PlaceOf(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
+	RuleBroken:         sourceref.PlaceOf(controlGo, "unavailable pods of an old revision go first, whatever the budget", 0, 0, 0, 0, 0, 882, 940),
+	RuleBudget:         sourceref.PlaceOf(controlGo, "not while too many pods are unavailable", 696, 696, 748, 792, 728, 863, 921),
+	RuleMaxUnavailable: sourceref.PlaceOf(utilsGo, "a percentage goes down, but never below 1", 691, 691, 691, 687, 688, 700, 702),
+	RuleFeature:        sourceref.PlaceOf(featuresGo, "whether MaxUnavailableStatefulSet is on", 1507, 1468, 1474, 1515, 1672, 1839, 1874),
+	RuleField:          sourceref.PlaceOf(strategyGo, "without the gate the API server drops maxUnavailable", 126, 126, 126, 121, 121, 121, 124),
+	RuleComplete:       sourceref.PlaceOf(utilsGo, "the current revision moves on when all pods are updated and ready", 642, 642, 642, 638, 639, 645, 645),
+	RuleObserved:       sourceref.PlaceOf(controlGo, "the status says which generation it speaks of", 539, 539, 591, 586, 574, 585, 630),
+	RuleBudgetRange:    sourceref.PlaceOf(controlGo, "maxUnavailable applies to the pods from the partition up", 0, 0, 0, 0, 0, 0, 887),
+	RuleScaleDownFirst: sourceref.PlaceOf(controlGo, "a Parallel set deletes surplus pods before it creates missing ones", 0, 0, 0, 0, 0, 0, 747),
 }
 
 // Basis says where the group's rule is written. It is empty for an unknown rule.

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 // lagging is a set whose controller sees old versions of it, and whose pods do what they
@@ -137,7 +137,7 @@ func genSpec(t *rapid.T) Spec {
 		OnDelete:       rapid.IntRange(0, 7).Draw(t, "on delete") == 0,
 		Bare:           rapid.IntRange(0, 5).Draw(t, "bare") == 0,
 		Partition:      rapid.IntRange(0, 7).Draw(t, "partition"),
-		MaxUnavailable: share.Share{Value: rapid.IntRange(0, 4).Draw(t, "max unavailable")},
+		MaxUnavailable: intorpercent.Share{Value: rapid.IntRange(0, 4).Draw(t, "max unavailable")},
 	}
 }
 

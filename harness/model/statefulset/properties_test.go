@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 // shuffled runs an update in which pods go and become ready in any order, without lag.
@@ -155,7 +155,7 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 
 // A controller of one version is not one of another.
 func TestCheckerTellsVersionsApart(t *testing.T) {
-	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: share.Share{Value: 2}}, Old)
+	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: intorpercent.Share{Value: 2}}, Old)
 	w.Settle(never)
 	w.Deploy(New)
 	w.Settle(never)

@@ -3,7 +3,7 @@ package statefulset
 import (
 	"fmt"
 
-	"reckon.dev/reckon/harness/model/release"
+	"reckon.dev/reckon/harness/model/k8sversion"
 )
 
 // A Group is a range of releases whose StatefulSet controller behaves the same with
@@ -106,7 +106,7 @@ func RulesForGroup(group Group) Rules {
 // RulesFor returns the rules of a release such as "v1.37.2". A release that nobody read
 // gets the nearest group with known false, and so does anything that is not a release.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := release.Find(version, begins...)
+	group, known := k8sversion.Find(version, begins...)
 	return RulesForGroup(Groups()[group]), known
 }
 

@@ -1,6 +1,6 @@
 package statefulset
 
-import "reckon.dev/reckon/harness/model/share"
+import "reckon.dev/reckon/harness/model/intorpercent"
 
 // Policy is spec.podManagementPolicy.
 type Policy string
@@ -30,7 +30,7 @@ type Spec struct {
 	// pods, not ordinals. stateful_set_utils.go:538, stateful_set_control.go:882
 	Partition int `json:",omitempty"`
 	// MaxUnavailable 0 means unset, that is 1; the API refuses 0.
-	MaxUnavailable share.Share `json:",omitzero"`
+	MaxUnavailable intorpercent.Share `json:",omitzero"`
 }
 
 func (s Spec) ordered() bool { return s.Policy != Parallel }

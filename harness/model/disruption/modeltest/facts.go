@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/disruption"
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 type factsFunc = func(disruption.Rules) map[string]string
@@ -42,7 +42,7 @@ func parseBudgets(words []string) ([]disruption.Budget, error) {
 				return nil, fmt.Errorf("unknown policy %q", value)
 			}
 		case "minAvailable", "maxUnavailable":
-			s, err := share.Parse(value)
+			s, err := intorpercent.Parse(value)
 			if err != nil {
 				return nil, err
 			}

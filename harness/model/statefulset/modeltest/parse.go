@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"reckon.dev/reckon/harness/model/share"
+	"reckon.dev/reckon/harness/model/intorpercent"
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
@@ -192,7 +192,7 @@ func setSpec(spec *statefulset.Spec, key, value string) (err error) {
 	case "partition":
 		spec.Partition, err = number(value)
 	case "maxUnavailable":
-		spec.MaxUnavailable, err = share.Parse(value)
+		spec.MaxUnavailable, err = intorpercent.Parse(value)
 	case "policy":
 		spec.Policy = statefulset.Policy(value)
 		if spec.Policy != statefulset.OrderedReady && spec.Policy != statefulset.Parallel {

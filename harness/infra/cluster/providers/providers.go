@@ -1,0 +1,126 @@
+// Package providers makes the provider of a name out of what was built or can be.
+package providers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/cluster/embedded"
+	"reckon.dev/reckon/harness/infra/cluster/kind"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Means are what providers make clusters of; each takes what it has a use for.
+type Means struct {
+	// Root is the directory of all clusters.
+	Root string
+	// Parts are built components by name.
+	Parts   map[string]toolchain.Artifact
+	Builder *toolchain.Builder
+	// Kubernetes is a release, empty for the pinned one.
+	Kubernetes string
+	// NodeImage is auto (or empty), build, or a reference.
+	NodeImage string
+	// Progress, if set, is told what is being done.
+	Progress func(step string)
+}
+
+var makers = map[string]func(Means) (cluster.Provider, error){
+	cluster.Embedded: func(m Means) (cluster.Provider, error) {
+		p, err := Embedded(m)
+		if err != nil {
+			return nil, err // not p: a nil *Provider is not a nil interface
+		}
+		return p, nil
+	},
+	cluster.Kind: func(m Means) (cluster.Provider, error) { return Kind(m), nil },
+}
+
+// New makes the provider of a name.
+func New(name string, m Means) (cluster.Provider, error) {
+	if _, err := cluster.Describe(name); err != nil {
+		return nil, err
+	}
+	make, ok := makers[name]
+	if !ok {
+		return nil, fmt.Errorf("provider %s makes no clusters", name)
+	}
+	return make(m)
+}
+
+// All can list and remove clusters below a root, and make none.
+func All(root string) []cluster.Provider {
+	return []cluster.Provider{
+		&embedded.Provider{Config: embedded.Config{Root: root}}, &kind.Provider{Config: kind.Config{Root: KindRoot(root)}},
+	}
+}
+
+// KindRoot holds kind clusters, each in a directory of its own. An embedded cluster cannot
+// have its name.
+func KindRoot(root string) string { return filepath.Join(root, ".kind") }
+
+// Embedded makes clusters that run built parts.
+func Embedded(m Means) (*embedded.Provider, error) {
+	cfg := embedded.Config{Root: m.Root, Versions: map[string]string{}, Digests: map[string]string{}, Progress: m.Progress}
+	manager := scenario.Kubernetes
+	if _, own := m.Parts[scenario.ControllerManager]; own {
+		manager = scenario.ControllerManager
+	}
+	for _, p := range []struct {
+		component, program string
+		path               *string
+	}{
+		{"etcd", "etcd", &cfg.Binaries.Etcd},
+		{scenario.Kubernetes, "kube-apiserver", &cfg.Binaries.APIServer},
+		{manager, "kube-controller-manager", &cfg.Binaries.ControllerManager},
+		{scenario.Kubernetes, "kube-scheduler", &cfg.Binaries.Scheduler},
+		{"kwok", "kwok", &cfg.Binaries.Kwok},
+	} {
+		artifact, ok := m.Parts[p.component]
+		if !ok {
+			return nil, fmt.Errorf("component %s was not built", p.component)
+		}
+		path, err := artifact.Path(p.program)
+		if err != nil {
+			return nil, err
+		}
+		*p.path = path
+		cfg.Versions[p.program] = artifact.Version
+		for _, b := range artifact.Binaries {
+			if b.Name == p.program {
+				cfg.Digests[p.program] = "sha256:" + b.SHA256
+			}
+		}
+	}
+	return &embedded.Provider{Config: cfg}, nil
+}
+
+// Kind makes clusters of containers.
+func Kind(m Means) *kind.Provider {
+	req := toolchain.Request{Component: "kind-node", Version: m.Kubernetes}
+	return &kind.Provider{Config: kind.Config{
+		Root: KindRoot(m.Root), Progress: m.Progress,
+		NodeImage: kind.NodeImage{
+			Want: m.NodeImage, Kubernetes: m.Kubernetes,
+			Built: func(context.Context) bool { return m.Builder.Cached(req) },
+			Build: func(ctx context.Context) (kind.Archive, error) { return nodeArchive(ctx, m.Builder, req) },
+		},
+	}}
+}
+
+// nodeArchive builds the node image, or takes it from the cache.
+func nodeArchive(ctx context.Context, b *toolchain.Builder, req toolchain.Request) (kind.Archive, error) {
+	artifact, err := b.Build(ctx, req)
+	if err != nil {
+		return kind.Archive{}, err
+	}
+	if len(artifact.Images) != 1 {
+		return kind.Archive{}, errors.New("the node image is not in its entry")
+	}
+	img := artifact.Images[0]
+	return kind.Archive{Ref: img.Ref, ID: img.ID, Path: img.Path}, nil
+}

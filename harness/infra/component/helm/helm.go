@@ -1,0 +1,192 @@
+// Package helm makes Helm releases of charts, which `helm list`, `helm upgrade` and
+// `helm uninstall` take for their own. Helm's libraries load, render and sort;
+// objects are applied by package incluster. Helm's own actions (pkg/action) would
+// do that too, but link SQL drivers, a WASM runtime and an OCI client.
+package helm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/engine"
+	"helm.sh/helm/v4/pkg/release/common"
+	release "helm.sh/helm/v4/pkg/release/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+
+	"reckon.dev/reckon/harness/infra/component/incluster"
+)
+
+// Releases are those of one namespace. Nothing of the user's Helm is read: neither
+// settings nor kubeconfig.
+type Releases struct {
+	client    *incluster.Client
+	namespace string
+	engine    engine.Engine
+}
+
+// In is what is released in a namespace of a cluster. The configuration is for
+// charts that look objects up.
+func In(namespace string, client *incluster.Client, config *rest.Config) *Releases {
+	return &Releases{client: client, namespace: namespace, engine: engine.New(config)}
+}
+
+// MustBeFree refuses names that are in use, by whomever.
+func (h *Releases) MustBeFree(ctx context.Context, names ...string) error {
+	for _, name := range names {
+		all, err := h.history(ctx, name)
+		if err != nil {
+			return failed(ctx, name, err)
+		}
+		if len(all) > 0 {
+			return fmt.Errorf("namespace %s has a Helm release %s already (%s)", h.namespace, name, all[len(all)-1].Info.Status)
+		}
+	}
+	return nil
+}
+
+// Install makes the first revision of a release. It does not wait for what it
+// applied. Objects that somebody else applied are taken over.
+func (h *Releases) Install(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
+	r := h.revision(name, c, values)
+	r.Version, r.Info.FirstDeployed, r.Info.Status = 1, r.Info.LastDeployed, common.StatusPendingInstall
+	return failed(ctx, name, h.deploy(ctx, r, nil))
+}
+
+// Upgrade makes the next revision of a release, and removes what only the one
+// before had. Values are not taken from it.
+func (h *Releases) Upgrade(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
+	all, err := h.history(ctx, name)
+	if err != nil {
+		return failed(ctx, name, err)
+	}
+	if len(all) == 0 {
+		return fmt.Errorf("namespace %s has no Helm release %s to upgrade", h.namespace, name)
+	}
+	last := all[len(all)-1]
+	if last.Info.Status.IsPending() {
+		return fmt.Errorf("release %s: another operation is in progress (%s)", name, last.Info.Status)
+	}
+	before := last
+	if i := slices.IndexFunc(all, func(r *release.Release) bool { return r.Info.Status == common.StatusDeployed }); i >= 0 {
+		before = all[i]
+	}
+	r := h.revision(name, c, values)
+	r.Version, r.Info.FirstDeployed, r.Info.Status = last.Version+1, before.Info.FirstDeployed, common.StatusPendingUpgrade
+	r.Labels = last.Labels
+	return failed(ctx, name, h.deploy(ctx, r, before))
+}
+
+func (h *Releases) revision(name string, c *chart.Chart, values map[string]any) *release.Release {
+	return &release.Release{
+		Name: name, Namespace: h.namespace, Chart: c, Config: values, ApplyMethod: string(release.ApplyMethodServerSideApply),
+		Info: &release.Info{LastDeployed: time.Now()},
+	}
+}
+
+// deploy renders a revision and puts it in the place of the one before, if any. It
+// is on record before anything is applied, as with Helm.
+func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error {
+	able, err := h.capabilities(ctx)
+	if err != nil {
+		return err
+	}
+	if err := Render(ctx, h.engine, able, r); err != nil {
+		return err
+	}
+	if err := h.create(ctx, r); err != nil {
+		return err
+	}
+	if err := h.replace(ctx, r, before); err != nil {
+		r.SetStatus(common.StatusFailed, err.Error())
+		return errors.Join(err, h.update(ctx, r))
+	}
+	if before == nil {
+		r.SetStatus(common.StatusDeployed, "Install complete")
+		return h.update(ctx, r)
+	}
+	before.Info.Status = common.StatusSuperseded
+	r.SetStatus(common.StatusDeployed, "Upgrade complete")
+	return errors.Join(h.update(ctx, before), h.update(ctx, r))
+}
+
+// replace applies what a revision has, and deletes what only the one before had.
+func (h *Releases) replace(ctx context.Context, r, before *release.Release) error {
+	objects, err := h.objects(r)
+	if err != nil {
+		return err
+	}
+	if err := h.client.Apply(ctx, objects...); err != nil || before == nil {
+		return err
+	}
+	old, err := h.objects(before)
+	if err != nil {
+		return err
+	}
+	return h.client.Delete(ctx, slices.DeleteFunc(old, func(o *unstructured.Unstructured) bool {
+		return kept(o) || slices.ContainsFunc(objects, func(other *unstructured.Unstructured) bool { return same(o, other) })
+	})...)
+}
+
+// Uninstall deletes a release's objects, but for those that its chart keeps, and its
+// record. What is not installed is fine.
+func (h *Releases) Uninstall(ctx context.Context, name string) error {
+	all, err := h.history(ctx, name)
+	if err != nil || len(all) == 0 {
+		return failed(ctx, name, err)
+	}
+	objects, err := h.objects(all[len(all)-1])
+	if err != nil {
+		return failed(ctx, name, err)
+	}
+	if err := h.client.Delete(ctx, slices.DeleteFunc(objects, kept)...); err != nil {
+		return failed(ctx, name, err)
+	}
+	return failed(ctx, name, h.forget(ctx, all))
+}
+
+// objects are those of a revision, marked as its own (setMetadataVisitor,
+// pkg/action/validate.go, v4.3.0).
+func (h *Releases) objects(r *release.Release) ([]*unstructured.Unstructured, error) {
+	out, err := incluster.DecodeManifests(strings.NewReader(r.Manifest))
+	for _, o := range out {
+		o.SetLabels(with(o.GetLabels(), "app.kubernetes.io/managed-by", "Helm"))
+		o.SetAnnotations(with(with(o.GetAnnotations(), "meta.helm.sh/release-name", r.Name), "meta.helm.sh/release-namespace", r.Namespace))
+	}
+	return out, err
+}
+
+func with(in map[string]string, key, value string) map[string]string {
+	if in == nil {
+		in = map[string]string{}
+	}
+	in[key] = value
+	return in
+}
+
+// kept says whether an object outlives its release (pkg/kube/resource_policy.go).
+func kept(o *unstructured.Unstructured) bool {
+	return o.GetAnnotations()["helm.sh/resource-policy"] == "keep"
+}
+
+// same says whether two states are of one object: its version may have changed.
+func same(a, b *unstructured.Unstructured) bool {
+	return a.GroupVersionKind().GroupKind() == b.GroupVersionKind().GroupKind() && a.GetNamespace() == b.GetNamespace() && a.GetName() == b.GetName()
+}
+
+// failed names the release, in one line: errors of templates have several. It
+// prefers the reason for which a context ended to what followed from it.
+func failed(ctx context.Context, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return fmt.Errorf("release %s: %s", name, strings.Join(strings.Fields(err.Error()), " "))
+}

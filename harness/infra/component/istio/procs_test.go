@@ -1,0 +1,58 @@
+package istio
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// Istio 1.32 removed GOMAXPROCS from its charts, and Go's runtime takes 2 for a limit of
+// up to one core: a spec must mean the same on both.
+func TestPodsHaveTheProcessorsOfTheirSpecWhateverTheChartSets(t *testing.T) {
+	t.Parallel()
+	const (
+		upTo131 = "env:\n- name: GOMAXPROCS\n  valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: \"1\"}}\n"
+		from132 = "env:\n- name: REVISION\n"
+	)
+	for name, tt := range map[string]struct {
+		template   string
+		spec       driver.Istiod
+		want, says string
+	}{
+		"1.31 sets it":                  {upTo131, driver.Istiod{Replicas: 1}, "", ""},
+		"1.32, istiod's own":            {from132, driver.Istiod{Replicas: 1}, "1", ""},
+		"1.32, two":                     {from132, driver.Istiod{Replicas: 1, CPUs: 2}, "2", ""},
+		"1.32, a limit is rounded up":   {from132, driver.Istiod{Replicas: 1, CPULimit: 1500}, "2", ""},
+		"1.32, left to Go's runtime":    {from132, driver.Istiod{Replicas: 1, OwnProcs: true}, "", ""},
+		"1.31 cannot leave it to Go's":  {upTo131, driver.Istiod{Replicas: 1, OwnProcs: true}, "", "always sets GOMAXPROCS"},
+		"a bad spec is refused as ever": {from132, driver.Istiod{}, "", "0 replicas"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			assets := t.TempDir()
+			dir := filepath.Join(assets, "manifests", "charts", "istio-control", "istio-discovery", "templates")
+			if err := os.MkdirAll(dir, 0o755); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(filepath.Join(dir, "deployment.yaml"), []byte(tt.template), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			h := hold(t)
+			h.cfg.Chart = func(_ context.Context, _ string, c *Config) error { c.Assets = assets; return nil }
+			c, err := h.adopt(t.Context(), tt.spec, nil)
+			if tt.says != "" {
+				if err == nil || !strings.Contains(err.Error(), tt.says) {
+					t.Errorf("error %v, want %q", err, tt.says)
+				}
+				return
+			}
+			if err != nil || c.Env["GOMAXPROCS"] != tt.want {
+				t.Errorf("GOMAXPROCS %q, %v; want %q", c.Env["GOMAXPROCS"], err, tt.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,147 @@
+package toolchain
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+
+	"reckon.dev/reckon/harness/util/filelock"
+)
+
+// A bundle is a tar of cache entries, compressed with zstd, under their paths in the
+// cache: what a machine without Go, a registry or a network needs of another's.
+
+// ErrBundle: a file is no bundle, or not a whole one.
+var ErrBundle = errors.New("no whole bundle of components")
+
+// Export writes components as a bundle.
+func Export(w io.Writer, artifacts []Artifact) error {
+	z, err := zstd.NewWriter(w)
+	if err != nil {
+		return err
+	}
+	t := tar.NewWriter(z)
+	for _, a := range artifacts {
+		if err := exportEntry(t, a); err != nil {
+			return fmt.Errorf("%s %s: %w", a.Component, a.Version, err)
+		}
+	}
+	return errors.Join(t.Close(), z.Close())
+}
+
+// files yields those of a component, each with its name below a cache.
+func (a Artifact) files(yield func(name, file string, info fs.FileInfo) error) error {
+	root := path.Join("bin", a.Component, filepath.Base(a.Dir))
+	return filepath.WalkDir(a.Dir, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		info, err := d.Info()
+		if err != nil {
+			return err
+		}
+		rel, err := filepath.Rel(a.Dir, file)
+		if err != nil {
+			return err
+		}
+		return yield(path.Join(root, filepath.ToSlash(rel)), file, info)
+	})
+}
+
+func exportEntry(t *tar.Writer, a Artifact) error {
+	return a.files(func(name, file string, info fs.FileInfo) error {
+		h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: a.Built}
+		if err := t.WriteHeader(h); err != nil {
+			return err
+		}
+		f, err := os.Open(file)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		_, err = io.Copy(t, f)
+		return err
+	})
+}
+
+// Import adds a bundle's components to the cache and returns them. A bundle that is cut,
+// or that holds anything else, adds nothing.
+func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
+	s, err := b.workshop()
+	if err != nil {
+		return nil, err
+	}
+	l, err := filelock.Acquire(ctx, s.cache.lockPath("import"), func() {})
+	if err != nil {
+		return nil, onDisk(s.cache.dir, err)
+	}
+	defer l.Release()
+	var out []Artifact
+	err = s.cache.inTemp("import", "bundle", func(dir, work string) error {
+		if err := unpackBundle(ctx, r, dir, work); err != nil {
+			return err
+		}
+		out, err = s.adopt(ctx, dir)
+		return err
+	})
+	return out, err
+}
+
+// unpackBundle writes a bundle's files below dir, after checking all of them against their
+// manifests. A manifest comes after its files, so this takes two passes. r may be a pipe, so the
+// first pass keeps a copy in work.
+func unpackBundle(ctx context.Context, r io.Reader, dir, work string) error {
+	packed, err := os.Create(filepath.Join(work, "bundle"))
+	if err != nil {
+		return err
+	}
+	defer packed.Close()
+	if err := checkBundle(ctx, io.TeeReader(io.LimitReader(r, maxBundleSize), packed)); err != nil {
+		return err
+	}
+	if _, err := packed.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	return walkBundle(ctx, packed, func(entry, name string, h *tar.Header, content io.Reader) error {
+		return writeFile(content, filepath.Join(dir, entry, name), fs.FileMode(h.Mode)&0o755|0o600)
+	})
+}
+
+// adopt checks all entries below dir, then moves them into the cache.
+func (s *workshop) adopt(ctx context.Context, dir string) ([]Artifact, error) {
+	dirs, err := filepath.Glob(filepath.Join(dir, "bin", "*", "*"))
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range dirs {
+		a, err := load(d)
+		if err == nil {
+			err = a.Verify(ctx)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %s: %w", ErrBundle, filepath.Base(d), err)
+		}
+	}
+	var out []Artifact
+	for _, d := range dirs {
+		to := filepath.Join(s.cache.dir, strings.TrimPrefix(d, dir))
+		if err := replaceDir(d, to); err != nil {
+			return out, onDisk(s.cache.dir, err)
+		}
+		a, err := load(to)
+		if err != nil {
+			return out, err
+		}
+		out = append(out, a)
+	}
+	return out, nil
+}

@@ -1,0 +1,71 @@
+package toolchain
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/modfile"
+)
+
+// oldGo imitates Go 1.22. It compiles nothing, and switches to the real Go if GOTOOLCHAIN=auto.
+const oldGo = `#!/bin/sh
+case "$*,$GOTOOLCHAIN" in
+"env GOVERSION,"*) echo go1.22.0 ;;
+"env GOTOOLCHAIN,"*) echo "$GOTOOLCHAIN" ;;
+"env GOROOT GOVERSION,auto") GOTOOLCHAIN=local exec "$REAL_GO" "$@" ;;
+"env GOROOT GOVERSION,local") printf '/old\ngo1.22.0\n' ;;
+"env GOROOT GOVERSION,path") echo 'go: cannot find "go1.26.0" in PATH' >&2; exit 1 ;;
+*) echo 'go: go.mod requires go >= 1.24 (running go 1.22.0)' >&2; exit 1 ;;
+esac
+`
+
+func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
+	t.Parallel()
+	realGo, err := exec.LookPath("go")
+	if err != nil {
+		t.Skip(err)
+	}
+	for setting, want := range map[string]string{
+		"auto":  "",
+		"local": "needs Go 1.24.0 or newer, but go1.22.0 is installed; install a newer Go, or set GOTOOLCHAIN=auto",
+		"path":  `switching toolchains failed (go env: exit status 1: go: cannot find "go1.26.0" in PATH)`,
+	} {
+		t.Run(setting, func(t *testing.T) {
+			t.Parallel()
+			b := newBench(t)
+			b.builder.Go = filepath.Join(t.TempDir(), "go")
+			if err := os.WriteFile(b.builder.Go, []byte(oldGo), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			b.builder.Env = append(b.builder.Env, "GOTOOLCHAIN="+setting, "GOROOT=", "REAL_GO="+realGo)
+			dir := t.TempDir()
+			writeFiles(t, dir, widgetFiles("1.24"))
+			a, err := b.builder.Build(t.Context(), Request{Component: "widget", Dir: dir})
+			if want == "" && (err != nil || a.Go == "" || a.Go == "go1.22.0") {
+				t.Errorf("compiled by %q, %v", a.Go, err)
+			}
+			if want != "" && (!errors.Is(err, ErrGoTooOld) || !strings.Contains(err.Error(), want)) {
+				t.Errorf("error %v, want %s", err, want)
+			}
+		})
+	}
+}
+
+func TestOwnGoMatchesGoMod(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("../../../go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := modfile.ParseLax("go.mod", text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "go" + f.Go.Version; ownGo != want {
+		t.Errorf("ownGo is %s, but go.mod requires %s", ownGo, want)
+	}
+}

@@ -1,0 +1,389 @@
+package toolchain
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/harness/infra/toolchain/image"
+)
+
+// NodeRepository is what node images of ours are called. No registry has it.
+const NodeRepository = "localhost/reckon/kind-node"
+
+// nodeFormat changes when the way in which a node image is put together does.
+const nodeFormat = 4
+
+// nodeSource makes the image of kind's nodes from components: what kind's own
+// base image (images/base/Dockerfile) and "kind build node-image" do, without a
+// container engine and without downloads of binaries or images.
+type nodeSource struct {
+	compilation
+	parts map[string]Artifact // set by Make
+}
+
+// nodeParts are the components of a node image. Those of Kubernetes have the node's
+// version and come first, since there may be no such version; the others have their
+// default. Debian's containerd, with its runc and CNI plugins, serves kubelets up to
+// 1.35: those after it want containerd 2, which has to be compiled.
+func (s *nodeSource) nodeParts() []string {
+	parts := []string{"kubernetes", "kubernetes-node", "node-root", "kind", "etcd", "coredns", "pause"}
+	if s.debianRuntime() {
+		return parts
+	}
+	return append(parts, "containerd", "runc", "crictl", "cni-plugins")
+}
+
+func (s *nodeSource) debianRuntime() bool { return semver.Compare(s.version, "v1.36.0-0") < 0 }
+
+// Identify names what each part is made of, wherever it comes from.
+func (s *nodeSource) Identify() (Identity, error) {
+	inputs := []string{fmt.Sprint(nodeFormat)}
+	for _, name := range s.nodeParts() {
+		c, err := find(s.shop.components, name)
+		if err != nil {
+			return Identity{}, err
+		}
+		sources, err := s.shop.sources(c, s.part(c), newMeter(nil, name, ""))
+		if err != nil {
+			return Identity{}, err
+		}
+		offers, err := s.shop.offers(c, sources[len(sources)-1:]) // its recipe, if it has to be compiled
+		if err != nil {
+			return Identity{}, err
+		}
+		inputs = append(inputs, name+" "+offers[0].made.Key)
+	}
+	return Identity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
+}
+
+func (s *nodeSource) part(c Component) Request {
+	if strings.HasPrefix(c.Name, "kubernetes") {
+		return Request{Component: c.Name, Version: s.version}
+	}
+	return Request{Component: c.Name, Version: c.Default}
+}
+
+// build gets the parts, and returns a digest of all that they hold.
+func (s *nodeSource) build(ctx context.Context) (string, error) {
+	s.parts = map[string]Artifact{}
+	h := sha256.New()
+	fmt.Fprintln(h, nodeFormat) // engines know an image by its tag
+	for _, name := range s.nodeParts() {
+		part, err := s.shop.builder.Build(ctx, s.part(Component{Name: name}))
+		if err != nil {
+			return "", err
+		}
+		s.parts[name] = part
+		content, err := part.content()
+		if err != nil {
+			return "", err
+		}
+		fmt.Fprintln(h, name, content)
+	}
+	return hex.EncodeToString(h.Sum(nil)), nil
+}
+
+// content is a digest of what an entry holds: of the programs as recorded, of
+// the assets as they are.
+func (a Artifact) content() (string, error) {
+	h := sha256.New()
+	for _, b := range a.Binaries {
+		fmt.Fprintln(h, b.Name, b.SHA256)
+	}
+	if a.Assets != "" {
+		if err := hashTree(h, a.Assets); err != nil {
+			return "", err
+		}
+	}
+	return hex.EncodeToString(h.Sum(nil)), nil
+}
+
+// Make puts the image together.
+func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error) {
+	content, err := s.build(ctx)
+	if err != nil {
+		return Origin{}, err
+	}
+	origin := Origin{Kind: FromReckon, Module: s.component.Module, Hash: content}
+	return origin, s.assemble(ctx, dir, work, s.version+"-"+content[:12])
+}
+
+// assemble puts the image together and names it.
+func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error {
+	s.meter.phase(PhaseAssemble)
+	tree := image.NewTree()
+	for _, step := range []func(context.Context, *image.Tree, string) error{s.addFiles, s.addPrograms, s.addSpec, s.addImages} {
+		if err := step(ctx, tree, work); err != nil {
+			return err
+		}
+	}
+	base, err := s.layer("node-root", rootLayer)
+	if err != nil {
+		return err
+	}
+	top, err := tree.Layer(filepath.Join(work, "node.tar"))
+	if err != nil {
+		return err
+	}
+	img, err := image.New(v1.Config{
+		// systemd looks for the first, and ends on the second only.
+		Env: []string{"container=docker", image.Path}, StopSignal: "SIGRTMIN+3",
+		Entrypoint: []string{"/usr/local/bin/entrypoint", "/sbin/init"},
+		Labels:     map[string]string{"dev.reckon": "kind-node", "dev.reckon.kubernetes": s.version},
+	}, base, top)
+	if err != nil {
+		return err
+	}
+	return writeImages(dir, map[string]v1.Image{NodeRepository + ":" + tag: img})
+}
+
+// layer is a layer that a part holds as a file.
+func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
+	return image.LayerFile(filepath.Join(s.parts[part].Assets, file))
+}
+
+// kindFiles is where kind's module keeps the files of its base image.
+const kindFiles = "images/base/files"
+
+// addFiles adds kind's own files, with the modes that its Dockerfile gives them,
+// and enables the services that it enables.
+func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) error {
+	root := filepath.Join(s.parts["kind"].Assets, filepath.FromSlash(kindFiles))
+	err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		name, err := filepath.Rel(root, file)
+		if err != nil {
+			return err
+		}
+		mode := fs.FileMode(0o644)
+		if strings.HasPrefix(name, "usr/local/bin/") || strings.HasPrefix(name, "kind/bin/") {
+			mode = 0o755
+		}
+		return tree.File(name, mode, file)
+	})
+	if err != nil {
+		return err
+	}
+	for _, unit := range []string{"kubelet", "containerd", "undo-mount-hacks"} {
+		tree.Link("etc/systemd/system/multi-user.target.wants/"+unit+".service", "/etc/systemd/system/"+unit+".service")
+	}
+	// It would register interpreters with the kernel of the host.
+	tree.Link("etc/systemd/system/systemd-binfmt.service", "/dev/null")
+	// The kernel's log is the host's.
+	tree.Data("etc/systemd/journald.conf.d/kind.conf", 0o644, []byte("[Journal]\nReadKMsg=no\n"))
+	tree.Dir("etc/kubernetes/manifests", 0o755)
+	tree.Data("kind/version", 0o644, []byte(s.version))
+	tree.Data("kind/manifests/default-storage.yaml", 0o644, []byte(nodeStorage))
+	return nil
+}
+
+// nodeStorage is the StorageClass that kind installs. Nothing provisions for it:
+// kind's own needs an image, and drills need no volumes.
+const nodeStorage = `apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: standard
+  annotations: {storageclass.kubernetes.io/is-default-class: "true"}
+provisioner: kubernetes.io/no-provisioner
+volumeBindingMode: WaitForFirstConsumer
+`
+
+// nodePrograms are directories of the node and what stands there, by part.
+var nodePrograms = []struct{ part, dir string }{
+	{"containerd", "usr/local/bin"}, {"crictl", "usr/local/bin"}, {"runc", "usr/local/sbin"},
+	{"kubernetes-node", "usr/bin"}, {"cni-plugins", "opt/cni/bin"},
+}
+
+func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) error {
+	if s.debianRuntime() {
+		linkRuntime(tree)
+	}
+	for _, p := range nodePrograms {
+		for _, b := range s.parts[p.part].Binaries {
+			if b.Name == "kube-proxy" {
+				continue // runs as a pod
+			}
+			if err := tree.File(p.dir+"/"+b.Name, 0o755, b.Path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// linkRuntime puts Debian's runtime where kind's files look for one.
+func linkRuntime(tree *image.Tree) {
+	for _, program := range []string{"containerd", "containerd-shim-runc-v2", "ctr"} {
+		tree.Link("usr/local/bin/"+program, "/usr/bin/"+program)
+	}
+	for _, plugin := range []string{"host-local", "loopback", "ptp", "portmap"} {
+		tree.Link("opt/cni/bin/"+plugin, "/usr/lib/cni/"+plugin)
+	}
+}
+
+// runtimePart is the part that has containerd and ctr.
+func (s *nodeSource) runtimePart() Artifact {
+	if s.debianRuntime() {
+		return s.parts["node-root"]
+	}
+	return s.parts["containerd"]
+}
+
+// addSpec adds the specification that every container starts from: containerd's
+// default without limits on resources, and with kind's hook that hides the
+// machine's identity (images/base/Dockerfile).
+func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) error {
+	ctr, err := s.runtimePart().Path("ctr")
+	if err != nil {
+		return err
+	}
+	out, err := exec.CommandContext(ctx, ctr, "oci", "spec").Output()
+	if err != nil {
+		return fmt.Errorf("ctr oci spec: %w", err)
+	}
+	var spec map[string]any
+	if err := json.Unmarshal(out, &spec); err != nil {
+		return fmt.Errorf("ctr oci spec: %w", err)
+	}
+	if process, ok := spec["process"].(map[string]any); ok {
+		delete(process, "rlimits")
+	}
+	spec["hooks"] = map[string]any{"createContainer": []any{map[string]any{"path": "/kind/bin/mount-product-files.sh"}}}
+	raw, err := json.MarshalIndent(spec, "", "  ")
+	tree.Data("etc/containerd/cri-base.json", 0o644, raw)
+	return err
+}
+
+// addImages adds the images of the control plane to the node's containerd.
+func (s *nodeSource) addImages(ctx context.Context, tree *image.Tree, work string) error {
+	refs, err := s.imageNames(ctx)
+	if err != nil {
+		return err
+	}
+	var archives []string
+	for _, ref := range refs {
+		file := filepath.Join(work, strings.NewReplacer("/", "_", ":", "_").Replace(ref)+".oci")
+		if err := s.writeImage(ref, file); err != nil {
+			return err
+		}
+		archives = append(archives, file)
+	}
+	return s.importImages(ctx, tree, work, archives)
+}
+
+var sandboxImage = regexp.MustCompile(`(?m)^\s*sandbox_image\s*=\s*"([^"]+)"`)
+
+// imageNames asks kubeadm what it will ask for. The pause image is the one that
+// containerd's configuration names.
+func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
+	kubeadm, err := s.parts["kubernetes-node"].Path("kubeadm")
+	if err != nil {
+		return nil, err
+	}
+	out, err := exec.CommandContext(ctx, kubeadm, "config", "images", "list", "--kubernetes-version", s.version).Output()
+	if err != nil {
+		return nil, fmt.Errorf("kubeadm config images list: %w", err)
+	}
+	refs := slices.DeleteFunc(strings.Fields(string(out)), func(ref string) bool { return repository(ref) == "pause" })
+	config, err := os.ReadFile(filepath.Join(s.parts["kind"].Assets, filepath.FromSlash(kindFiles), "etc/containerd/config.toml"))
+	if err != nil {
+		return nil, err
+	}
+	pause := sandboxImage.FindSubmatch(config)
+	if pause == nil {
+		return nil, fmt.Errorf("kind's containerd configuration names no sandbox image")
+	}
+	return append(refs, string(pause[1])), nil
+}
+
+// repository is the last element of an image's name, without the tag.
+func repository(ref string) string {
+	last := ref[strings.LastIndex(ref, "/")+1:]
+	name, _, _ := strings.Cut(last, ":")
+	return name
+}
+
+// nodeImages says of what part each image is made, and where its program stands.
+var nodeImages = map[string]struct{ part, path string }{
+	"kube-apiserver":          {"kubernetes", "usr/local/bin/kube-apiserver"},
+	"kube-controller-manager": {"kubernetes", "usr/local/bin/kube-controller-manager"},
+	"kube-scheduler":          {"kubernetes", "usr/local/bin/kube-scheduler"},
+	"kube-proxy":              {"kubernetes-node", "usr/local/bin/kube-proxy"},
+	"etcd":                    {"etcd", "usr/local/bin/etcd"},
+	"coredns":                 {"coredns", "coredns"},
+	"pause":                   {"pause", "pause"},
+}
+
+// writeImage makes one image: the program on nothing, those of Kubernetes on the loader
+// that conda-forge's want, which is among the programs that kube-proxy calls.
+func (s *nodeSource) writeImage(ref, file string) error {
+	of, ok := nodeImages[repository(ref)]
+	if !ok {
+		return fmt.Errorf("kubeadm %s wants the image %s, which reckon does not know how to make", s.version, ref)
+	}
+	program, err := s.parts[of.part].Path(filepath.Base(of.path))
+	if err != nil {
+		return err
+	}
+	tree := image.NewTree()
+	if err := tree.File(of.path, 0o755, program); err != nil {
+		return err
+	}
+	tree.Dir("tmp", 0o777)
+	top, err := tree.Layer(file + ".layer")
+	if err != nil {
+		return err
+	}
+	layers := []v1.Layer{top}
+	if strings.HasPrefix(repository(ref), "kube-") {
+		base, err := s.layer("node-root", firewallLayer)
+		if err != nil {
+			return err
+		}
+		layers = []v1.Layer{base, top}
+	}
+	img, err := image.New(v1.Config{Env: []string{image.Path}, Entrypoint: []string{"/" + of.path}}, layers...)
+	if err != nil {
+		return err
+	}
+	return image.WriteOCI(file, ref, img)
+}
+
+// writeImages writes archives for docker load into an entry.
+func writeImages(dir string, images map[string]v1.Image) error {
+	if err := os.MkdirAll(filepath.Join(dir, "images"), 0o755); err != nil {
+		return err
+	}
+	var list []Image
+	for ref, img := range images {
+		rel := filepath.Join("images", repository(ref)+".tar")
+		if err := image.WriteDocker(filepath.Join(dir, rel), ref, img); err != nil {
+			return err
+		}
+		about, err := describeImage(ref, rel, dir, img)
+		if err != nil {
+			return err
+		}
+		list = append(list, about)
+	}
+	raw, err := json.Marshal(list)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, imageList), raw, 0o644)
+}

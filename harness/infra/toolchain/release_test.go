@@ -1,0 +1,403 @@
+package toolchain
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/registry"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+
+	"reckon.dev/reckon/harness/infra/toolchain/image"
+)
+
+const program = "#!/bin/sh\necho official 0.0.0.0:%d\n"
+
+// publisher serves releases as their hosts do.
+type publisher struct {
+	files map[string]http.HandlerFunc
+	blobs http.HandlerFunc // in the registry's place, if set
+	url   string
+	// password is that of the user "me", if one is wanted.
+	password string
+}
+
+func newPublisher(t *testing.T) *publisher {
+	t.Helper()
+	p := &publisher{files: map[string]http.HandlerFunc{}}
+	images := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, password, _ := r.BasicAuth(); p.password != "" && (user != "me" || password != p.password) {
+			w.Header().Set("WWW-Authenticate", `Basic realm="mirror"`)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		if serve := p.files[r.URL.Path]; serve != nil {
+			serve(w, r)
+			return
+		}
+		if p.blobs != nil && strings.Contains(r.URL.Path, "/blobs/") {
+			p.blobs(w, r)
+			return
+		}
+		if strings.HasPrefix(r.URL.Path, "/v2/") {
+			images.ServeHTTP(w, r)
+			return
+		}
+		http.NotFound(w, r)
+	}))
+	t.Cleanup(s.Close)
+	p.url = s.URL
+	return p
+}
+
+func (p *publisher) host() string { return strings.TrimPrefix(p.url, "http://") }
+
+func text(s string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, s) }
+}
+
+func sha(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }
+
+// released makes the widget one that is published, and lets the release be tried first.
+func (b *bench) released(p *publisher, r Release) {
+	c := widget()
+	c.Release = &r
+	b.builder.Components = []Component{c}
+	b.builder.From = []string{FromRelease, FromModule}
+	b.builder.Mirrors = []Mirror{{"dl.example", p.url}, {"images.example", p.host()}}
+}
+
+const (
+	binary    = "https://dl.example/release/{version}/bin/linux/{arch}/{program}"
+	binaryAt  = "/release/v1.0.0/bin/linux/" + runtime.GOARCH + "/widgetd"
+	archive   = "https://dl.example/{version}/widget-{version}-linux-{arch}.tar.gz"
+	archiveAt = "/v1.0.0/widget-v1.0.0-linux-" + runtime.GOARCH + ".tar.gz"
+)
+
+func tarOf(t *testing.T, name, content string) string {
+	t.Helper()
+	var out bytes.Buffer
+	z := gzip.NewWriter(&out)
+	w := tar.NewWriter(z)
+	if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o755, Size: int64(len(content))}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Write([]byte(content)); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(w.Close(), z.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// push puts an image into the registry whose lower layer has an older program.
+func (p *publisher) push(t *testing.T, ref string) {
+	t.Helper()
+	var layers []v1.Layer
+	for i, content := range []string{"older", program} {
+		tree := image.NewTree()
+		tree.Data("bin/widgetd", 0o755, []byte(content))
+		tree.Data("etc/other", 0o644, []byte(content))
+		layer, err := tree.Layer(filepath.Join(t.TempDir(), fmt.Sprint(i)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		layers = append(layers, layer)
+	}
+	img, err := image.New(v1.Config{}, layers...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	at, err := name.ParseReference(p.host() + "/" + ref)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := remote.Write(at, img); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
+	t.Parallel()
+	packed := tarOf(t, "widget-v1.0.0-linux-amd64/widgetd", program)
+	for name, c := range map[string]struct {
+		release Release
+		files   map[string]string
+		image   bool
+	}{
+		"a program with its digest beside it": {
+			Release{File: binary, Sums: "{file}.sha256"}, map[string]string{binaryAt: program, binaryAt + ".sha256": sha(program)}, false,
+		},
+		"a program without a digest": {Release{File: binary}, map[string]string{binaryAt: program}, false},
+		"an archive in a list of digests": {
+			Release{File: archive, In: "widget-{version}-linux-{arch}/{program}", Sums: "https://dl.example/{version}/SHA256SUMS"},
+			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) + "  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
+		},
+		"an image": {Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}, nil, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, p := newBench(t), newPublisher(t)
+			for at, content := range c.files {
+				p.files[at] = text(content)
+			}
+			if c.image {
+				p.push(t, "org/widget:v1.0.0")
+			}
+			b.released(p, c.release)
+			a := b.build(Request{Component: "widget"})
+			path, _ := a.Path("widgetd")
+			if out := run(t, path); out != "official 0.0.0.0:%d" {
+				t.Errorf("the program says %q", out)
+			}
+			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") || !strings.Contains(a.Origin.Files[0], "@sha256:") {
+				t.Errorf("origin %+v", a.Origin)
+			}
+			if !slices.ContainsFunc(b.events.events, func(e Event) bool { return e.Phase == PhaseTrusted && e.Item == a.Origin.Files[0] }) {
+				t.Errorf("nobody said that %s is trusted", a.Origin.Files[0])
+			}
+			if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
+				t.Error(err)
+			}
+			b.noLeftovers()
+		})
+	}
+}
+
+// begun sends the first bytes of an answer of unknown length.
+func begun(w http.ResponseWriter) {
+	fmt.Fprint(w, "begun")
+	w.(http.Flusher).Flush()
+}
+
+func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
+	t.Parallel()
+	const silence = "sent nothing for"
+	for name, c := range map[string]struct {
+		serve       http.HandlerFunc
+		file, image string // what is said of each
+	}{
+		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { begun(w) }, "expected " + sha(program), "error verifying"},
+		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { begun(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
+		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { begun(w); <-r.Context().Done() }, silence, silence},
+		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
+		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
+		"no such release":          {http.NotFound, "answers 404 Not Found", "answers 404 Not Found"},
+	} {
+		try := func(t *testing.T, r Release, says string) {
+			t.Parallel()
+			b, p := newBench(t), newPublisher(t)
+			p.push(t, "org/widget:v1.0.0")
+			p.files[binaryAt], p.files[binaryAt+".sha256"], p.blobs = c.serve, text(sha(program)), c.serve
+			b.released(p, r)
+			b.builder.Mirrors[1].At = p.url // with its scheme, as people write it too
+			if says == silence {
+				b.builder.Patience = time.Second
+			}
+			b.wantNextSource(t, says)
+		}
+		t.Run(name+" for a file", func(t *testing.T) { try(t, Release{File: binary, Sums: "{file}.sha256"}, c.file) })
+		t.Run(name+" for an image", func(t *testing.T) {
+			try(t, Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}, c.image)
+		})
+	}
+}
+
+// Where the makers publish no digest, the file itself has to tell.
+func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := isProgram(self); err != nil {
+		t.Errorf("this test: %v", err)
+	}
+	whole, err := os.ReadFile(self)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, body := range map[string][]byte{
+		"nothing":                     {},
+		"an error with status 200":    []byte(`{"error": "sign in"}`),
+		"a login page as a download":  []byte("<html>Sign in</html>"),
+		"a program without its half":  whole[:len(whole)/2],
+		"a program without last byte": whole[:len(whole)-1],
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, p := newBench(t), newPublisher(t)
+			p.files[binaryAt] = func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", "application/octet-stream")
+				_, _ = w.Write(body) // the test fails by what is missing
+			}
+			b.released(p, Release{File: binary})
+			b.wantNextSource(t, fmt.Sprintf("%s%s: its %d bytes are no whole program", p.url, binaryAt, len(body)))
+		})
+	}
+}
+
+func TestTheLoginOfAMirrorIsSentAndNeverTold(t *testing.T) {
+	t.Parallel()
+	for name, r := range map[string]Release{"a file": {File: binary}, "an image": {Image: "images.example/org/widget:{version}", In: "bin/{program}"}} {
+		for password, want := range map[string]string{"secret%40": FromRelease, "secret": FromModule} {
+			t.Run(name+" from "+want, func(t *testing.T) {
+				t.Parallel()
+				b, p := newBench(t), newPublisher(t)
+				p.push(t, "org/widget:v1.0.0")
+				p.files[binaryAt], p.password = text(program), "secret@"
+				b.released(p, r)
+				for i := range b.builder.Mirrors {
+					b.builder.Mirrors[i].At = "http://me:" + password + "@" + p.host()
+				}
+				a := b.build(Request{Component: "widget"})
+				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // none where it was refused
+				if told := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(told, "secret") {
+					t.Errorf("want from %s, and no password in %s", want, told)
+				}
+			})
+		}
+	}
+	if _, err := ParseMirrors("a=ftp://me:secret@x"); err == nil || !strings.HasPrefix(err.Error(), `"a=ftp://x" is no mirror`) {
+		t.Errorf("error %v", err)
+	}
+}
+
+func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), newPublisher(t)
+	p.files[binaryAt], p.files[binaryAt+".sha256"] = text(program), text("none")
+	b.released(p, Release{File: binary, Sums: "{file}.sha256"})
+	b.wantNextSource(t, "has no SHA-256 of widgetd")
+}
+
+// wantNextSource: one line says why the release did not serve, and nothing of it is kept.
+func (b *bench) wantNextSource(t *testing.T, says string) {
+	t.Helper()
+	a := b.build(Request{Component: "widget"})
+	if a.Origin.Kind != FromModule {
+		t.Errorf("origin %+v", a.Origin)
+	}
+	i := slices.IndexFunc(b.events.events, func(e Event) bool { return e.Phase == PhasePassed })
+	if i < 0 {
+		t.Fatal("nobody said that the next source is tried")
+	}
+	if said := b.events.events[i].Item; !strings.Contains(said, says) || strings.Contains(said, "\n") {
+		t.Errorf("said %q, want one line with %q", said, says)
+	}
+	if kept, err := os.ReadFile(cache{b.builder.Cache}.digests()); err == nil {
+		t.Errorf("kept %s", kept)
+	}
+	b.noLeftovers()
+}
+
+// Files of a release were changed after their publication before (etcd 3.4.15).
+func TestAReleaseThatChangesIsNotTakenAgain(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), newPublisher(t)
+	b.released(p, Release{File: binary})
+	b.builder.From = []string{FromRelease}
+	p.files[binaryAt] = text(program)
+	a := b.build(Request{Component: "widget"})
+	if err := os.RemoveAll(a.Dir); err != nil {
+		t.Fatal(err)
+	}
+	p.files[binaryAt] = text(program + "# and more\n")
+	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) || !strings.Contains(err.Error(), cache{b.builder.Cache}.digests()) {
+		t.Errorf("error %v, want %v and the file that has the first one", err, ErrChecksum)
+	}
+}
+
+func TestAReleasesProgramIsEditedInItsLength(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), newPublisher(t)
+	edit := Edit{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Why: "listens on loopback only"}
+	b.released(p, Release{File: binary, Edits: []Edit{edit}})
+	p.files[binaryAt] = text(program)
+	b.builder.Components[0].Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear"}}
+	for _, c := range []struct {
+		unedited bool
+		want     string
+	}{{false, "official [00::1]:%d"}, {true, "official 0.0.0.0:%d"}} {
+		a := b.build(Request{Component: "widget", Unedited: c.unedited})
+		path, _ := a.Path("widgetd")
+		if out := run(t, path); out != c.want || len(a.Origin.Edits) == 0 != c.unedited {
+			t.Errorf("unedited %t: the program says %q, its origin %+v", c.unedited, out, a.Origin)
+		}
+	}
+}
+
+func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
+	t.Parallel()
+	b, p := newBench(t), newPublisher(t)
+	b.released(p, Release{File: binary})
+	b.builder.Go = filepath.Join(t.TempDir(), "go")
+	p.files[binaryAt] = text(program)
+	zip, err := os.ReadFile(filepath.Join(b.proxy, widgetModule, "@v", "v1.0.0.zip"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.files["/"+widgetModule+"/@v/v1.0.0.zip"] = text(string(zip))
+	b.builder.Env = append(b.builder.Env, "GOPROXY="+p.url+",direct")
+	a := b.build(Request{Component: "widget"})
+	if got, err := os.ReadFile(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil || !strings.Contains(string(got), "CustomResource") {
+		t.Errorf("%s, %v", got, err)
+	}
+	if !strings.HasPrefix(a.Origin.Sum, "h1:") {
+		t.Errorf("origin %+v", a.Origin)
+	}
+	// What is cached needs neither Go nor a host.
+	p.files = map[string]http.HandlerFunc{}
+	b.build(Request{Component: "widget"})
+}
+
+func TestChoicesAndMirrorsAreRead(t *testing.T) {
+	t.Parallel()
+	for in, want := range map[string]string{
+		"": "[] <nil>", "module, release": "[module release] <nil>",
+		"modul": `[] "modul" is no source of components, did you mean "module"?: expected a list of release, conda-forge, module`,
+	} {
+		if got, err := ParseFrom(in); fmt.Sprint(got, " ", err) != want {
+			t.Errorf("%q: %v %v, want %s", in, got, err, want)
+		}
+	}
+	mirrors, err := ParseMirrors("dl.k8s.io=https://mirror.example/k8s/, quay.io=registry.example/quay")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &fetcher{mirrors: mirrors}
+	for in, want := range map[string]string{
+		"https://dl.k8s.io/release/v1/x":       "https://mirror.example/k8s/release/v1/x",
+		"quay.io/argoproj/argo-rollouts:v1":    "registry.example/quay/argoproj/argo-rollouts:v1",
+		"https://quay.io/file":                 "https://registry.example/quay/file",
+		"https://github.com/kwok":              "https://github.com/kwok",
+		"registry.istio.io/release/pilot:1.31": "registry.istio.io/release/pilot:1.31",
+	} {
+		if got := f.mirrored(in); got != want {
+			t.Errorf("%s is looked for at %s, want %s", in, got, want)
+		}
+	}
+	for _, bad := range []string{"dl.k8s.io", "=x", "a=", "a=ftp://x", "a=http://x:1;b=y", "https://dl.k8s.io=https://x"} {
+		if _, err := ParseMirrors(bad); err == nil || !strings.Contains(err.Error(), "expected HOST=PLACE") {
+			t.Errorf("%s: %v", bad, err)
+		}
+	}
+}

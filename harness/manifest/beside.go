@@ -1,0 +1,109 @@
+package manifest
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// gather finds the Deployments and StatefulSets that stand for themselves, and what may be about
+// them or about Rollouts. A patch of Kustomize has no selector, and a Rollout decides over what it
+// refers to.
+func (f *Fleet) gather(all []Object, namespace string) {
+	referred := map[string]bool{}
+	for _, ro := range f.Rollouts {
+		referred[ro.GetNamespace()+"/"+Text(ro.Object, "spec", "workloadRef", "name")] = true
+	}
+	f.scalers, f.budgets, f.namesakes = map[string][]Scaler{}, map[[3]string][]Object{}, map[string][]string{}
+	for _, o := range all {
+		switch o.GroupVersionKind().GroupKind().String() {
+		case "Deployment.apps", "StatefulSet.apps":
+			settle(&o, namespace)
+			if Mapping(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
+				f.Workloads = append(f.Workloads, o)
+			}
+		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
+			settle(&o, namespace)
+			s, _ := ScalerOf(o)
+			f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
+		case "PodDisruptionBudget.policy":
+			f.index(o)
+		}
+		if IsCompanion(o) {
+			f.Companions = append(f.Companions, o)
+		}
+	}
+	for _, w := range slices.Concat(f.Rollouts, f.Twins, f.Workloads) {
+		if w.Flaw == "" {
+			f.namesakes[w.String()] = append(f.namesakes[w.String()], w.File)
+		}
+	}
+}
+
+// index files a budget under its rarest label, so that no workload meets thousands.
+func (f *Fleet) index(budget Object) {
+	keys := labelled(budget, Mapping(budget.Object, "spec", "selector", "matchLabels"))
+	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.budgets[a]) - len(f.budgets[b]) })
+	f.budgets[key] = append(f.budgets[key], budget)
+}
+
+// labelled are keys of budgets: that of no label, and one of each.
+func labelled(o Object, labels map[string]any) [][3]string {
+	out := [][3]string{{o.GetNamespace()}}
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		out = append(out, [3]string{o.GetNamespace(), name, fmt.Sprint(labels[name])})
+	}
+	return out
+}
+
+// Template is that of a workload's pods, which a Rollout may have from a Deployment.
+func (f *Fleet) Template(w Object) map[string]any {
+	if name := Text(w.Object, "spec", "workloadRef", "name"); name != "" {
+		w = *cmp.Or(f.Referred(w, "Deployment", name), &w)
+	}
+	return Mapping(w.Object, "spec", "template")
+}
+
+// Beside are the autoscaler of a Rollout or one of the Workloads, and the budgets that may select
+// its pods. Of several with one name it is chosen as a Scaler is.
+func (f *Fleet) Beside(w Object) []Object {
+	named := map[string][]Object{}
+	for _, key := range labelled(w, Mapping(f.Template(w), "metadata", "labels")) {
+		for _, o := range f.budgets[key] {
+			named[o.GetName()] = append(named[o.GetName()], o)
+		}
+	}
+	var out []Object
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		of := named[name]
+		if o := of[nearestObject(len(of), func(i int) Object { return of[i] }, w)]; f.together(o, w) {
+			out = append(out, o)
+		}
+	}
+	if s := f.Scaler(w); s != nil {
+		out = append(out, s.Object)
+	}
+	return out
+}
+
+// placed are the kinds that find each other by their namespace.
+var placed = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
+
+// ShareNamespaces gives objects without one the only one that their file names: of what
+// `helm template -n` prints, some say it and some do not.
+func (found *Found) ShareNamespaces() {
+	named := map[string][]string{}
+	for _, o := range found.Objects {
+		if ns := o.GetNamespace(); ns != "" && slices.Contains(placed, o.GetKind()) {
+			if of := named[o.File]; len(of) == 0 || len(of) == 1 && of[0] != ns {
+				named[o.File] = append(of, ns)
+			}
+		}
+	}
+	for _, o := range found.Objects {
+		if len(named[o.File]) == 1 && o.GetNamespace() == "" {
+			o.SetNamespace(named[o.File][0])
+		}
+	}
+}

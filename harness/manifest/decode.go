@@ -1,0 +1,94 @@
+package manifest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v2"
+
+	"reckon.dev/reckon/harness/util/bounded"
+)
+
+// maxDocumentSize is the size limit of one YAML document, or of one item of a List. The parser
+// needs up to 100 times a text's size, and an API server accepts no object above 3 MiB.
+const maxDocumentSize = 4 * bounded.MiB
+
+var errDocumentTooLarge = fmt.Errorf("the document is larger than the limit of %s", maxDocumentSize)
+
+// decode reads a YAML text as k8s.io/apimachinery/pkg/util/yaml does, in half the time: it does
+// not write JSON in between. If uniqueKeys is true, no mapping in the text has a key twice.
+func decode(text []byte) (value any, uniqueKeys bool, err error) {
+	if bounded.Size(len(text)) > maxDocumentSize {
+		return nil, false, errDocumentTooLarge
+	}
+	if uniqueKeys = yaml.UnmarshalStrict(text, &value) == nil; !uniqueKeys {
+		value = nil
+		if err := yaml.Unmarshal(text, &value); err != nil {
+			return nil, false, err
+		}
+	}
+	value, err = plainValue(value)
+	return value, uniqueKeys, err
+}
+
+// plainValue is a value of YAML with the types that JSON's have: numbers are int64 or float64.
+func plainValue(value any) (any, error) {
+	var err error
+	switch v := value.(type) {
+	case map[any]any:
+		out := make(map[string]any, len(v))
+		for key, below := range v {
+			name, ok := keyText(key)
+			if !ok {
+				return nil, fmt.Errorf("a key is no text: %v", key)
+			}
+			if out[name], err = plainValue(below); err != nil {
+				return nil, err
+			}
+		}
+		return out, nil
+	case []any:
+		for i := range v {
+			if v[i], err = plainValue(v[i]); err != nil {
+				return nil, err
+			}
+		}
+	case string:
+		if !utf8.ValidString(v) { // as binary data may be
+			return string([]rune(v)), nil
+		}
+	case int:
+		return int64(v), nil
+	case uint64:
+		return float64(v), nil
+	case float64:
+		if math.IsNaN(v) || math.IsInf(v, 0) {
+			return nil, errors.New("a number is not finite")
+		}
+		if v == math.Trunc(v) && math.Abs(v) < 1e18 {
+			return int64(v), nil
+		}
+	}
+	return value, nil
+}
+
+func keyText(key any) (string, bool) {
+	switch key := key.(type) {
+	case string:
+		return key, true
+	case int:
+		return strconv.Itoa(key), true
+	case int64:
+		return strconv.FormatInt(key, 10), true
+	case float64:
+		text := strconv.FormatFloat(key, 'g', -1, 32)
+		return cmp.Or(map[string]string{"+Inf": ".inf", "-Inf": "-.inf", "NaN": ".nan"}[text], text), true
+	case bool:
+		return strconv.FormatBool(key), true
+	}
+	return "", false
+}

@@ -1,0 +1,164 @@
+package manifest
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// FieldWarning reports a field that has no effect although its author probably expects one.
+type FieldWarning struct {
+	// Field is a path such as "spec.strategy.canary.steps[1].setweight".
+	Field string
+	// Text is a sentence that names the field.
+	Text string
+}
+
+// FieldWarnings returns the unknown and the duplicated fields of a workload, an autoscaler or a
+// PodDisruptionBudget. An export has none: a server has validated it, and may know newer fields.
+func (o Object) FieldWarnings() []FieldWarning {
+	apiType := apiTypes[o.GetAPIVersion()+" "+o.GetKind()]
+	if apiType == nil || o.Exported {
+		return nil
+	}
+	out := unknownFields(o.Object, apiType, nil)
+	if s, ok := ScalerOf(o); ok && s.Target.Name == "" && out == nil {
+		const field = "spec.scaleTargetRef.name"
+		out = append(out, FieldWarning{field, field + " is not set, so this autoscaler is ignored"})
+	}
+	if o.duplicates != nil {
+		out = append(out, *o.duplicates...)
+	}
+	return out
+}
+
+// FieldNotes returns the field warnings of objects that were read from files, each with its file
+// and line.
+func FieldNotes(objects ...Object) []string {
+	var out []string
+	for _, o := range objects {
+		for _, w := range o.FieldWarnings() {
+			out = append(out, fmt.Sprintf("%s:%d: %s: %s", o.File, o.Find(yamlpos.Path(w.Field)...).Line, o, w.Text))
+		}
+	}
+	return out
+}
+
+// apiTypes are the Go types of the objects that predictions depend on, by API version and kind.
+var apiTypes = map[string]reflect.Type{
+	argo + "/v1alpha1 Rollout":               reflect.TypeFor[v1alpha1.Rollout](),
+	"apps/v1 Deployment":                     reflect.TypeFor[appsv1.Deployment](),
+	"apps/v1 StatefulSet":                    reflect.TypeFor[appsv1.StatefulSet](),
+	"autoscaling/v1 HorizontalPodAutoscaler": reflect.TypeFor[autoscalingv1.HorizontalPodAutoscaler](),
+	"autoscaling/v2 HorizontalPodAutoscaler": reflect.TypeFor[autoscalingv2.HorizontalPodAutoscaler](),
+	"policy/v1 PodDisruptionBudget":          reflect.TypeFor[policyv1.PodDisruptionBudget](),
+	"keda.sh/v1alpha1 ScaledObject":          reflect.TypeFor[scaledObject](),
+}
+
+// scaledObject lists the fields of KEDA's ScaledObject down to those of its spec
+// (https://keda.sh/docs/latest/reference/scaledobject-spec/).
+type scaledObject struct {
+	metav1.TypeMeta `json:",inline"`
+	Metadata        metav1.ObjectMeta `json:"metadata"`
+	Spec            struct {
+		ScaleTargetRef struct {
+			autoscalingv2.CrossVersionObjectReference `json:",inline"`
+			EnvSourceContainerName                    string `json:"envSourceContainerName"`
+		} `json:"scaleTargetRef"`
+		PollingInterval       int32           `json:"pollingInterval"`
+		InitialCooldownPeriod int32           `json:"initialCooldownPeriod"`
+		CooldownPeriod        int32           `json:"cooldownPeriod"`
+		IdleReplicaCount      int32           `json:"idleReplicaCount"`
+		MinReplicaCount       int32           `json:"minReplicaCount"`
+		MaxReplicaCount       int32           `json:"maxReplicaCount"`
+		Fallback              json.RawMessage `json:"fallback"`
+		Advanced              json.RawMessage `json:"advanced"`
+		Triggers              json.RawMessage `json:"triggers"`
+	} `json:"spec"`
+	Status json.RawMessage `json:"status"`
+}
+
+// unknownFields compares a value with its API type. Unlike a strict decoder, it knows the fields
+// that were possible at each place and can suggest one.
+func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	var out []FieldWarning
+	switch value := value.(type) {
+	case []any:
+		for i := 0; i < len(value) && t.Kind() == reflect.Slice; i++ {
+			out = append(out, unknownFields(value[i], t.Elem(), append(path, strconv.Itoa(i)))...)
+		}
+	case map[string]any:
+		fields := jsonFields(t)
+		if len(fields) == 0 { // a map, or a type that decodes itself
+			return nil
+		}
+		for name, below := range value {
+			if fieldType := fields[name]; fieldType != nil {
+				out = append(out, unknownFields(below, fieldType, append(path, name))...)
+			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
+				field := yamlpos.Join(append(path, name))
+				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" + suggest.Hint(name, slices.Sorted(maps.Keys(fields)))})
+			}
+		}
+		slices.SortFunc(out, func(a, b FieldWarning) int { return strings.Compare(a.Field, b.Field) })
+	}
+	return out
+}
+
+// jsonFieldCache maps a reflect.Type to the result of jsonFields.
+var jsonFieldCache sync.Map
+
+// jsonFields returns the types of a struct's fields by their JSON names.
+func jsonFields(t reflect.Type) map[string]reflect.Type {
+	if t.Kind() != reflect.Struct {
+		return nil
+	}
+	if cached, ok := jsonFieldCache.Load(t); ok {
+		return cached.(map[string]reflect.Type)
+	}
+	out := map[string]reflect.Type{}
+	for field := range t.Fields() {
+		switch name, _, _ := strings.Cut(field.Tag.Get("json"), ","); {
+		case name == "" && field.Anonymous:
+			maps.Copy(out, jsonFields(field.Type))
+		case name != "" && name != "-":
+			out[name] = field.Type
+		}
+	}
+	jsonFieldCache.Store(t, out)
+	return out
+}
+
+// findDuplicates records the keys that occur twice in the object's text.
+func (o *Object) findDuplicates() {
+	if apiTypes[o.GetAPIVersion()+" "+o.GetKind()] == nil || o.GetUID() != "" {
+		return
+	}
+	text, above := o.written.parse()
+	var out []FieldWarning
+	for _, path := range text.Duplicates(above...) {
+		field := yamlpos.Join(path)
+		out = append(out, FieldWarning{field, "field " + field + " is set twice; only the last value counts"})
+	}
+	if out != nil {
+		o.duplicates = &out
+	}
+}

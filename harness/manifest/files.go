@@ -1,0 +1,262 @@
+package manifest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/manifests"
+)
+
+// extensions of the files that are read below a directory.
+var extensions = []string{".yaml", ".yml", ".json"}
+
+// Stdin is the path that stands for standard input.
+const Stdin = "-"
+
+// Size limits of manifests. docs/limits.md lists them.
+const (
+	// MaxFileSize is for a file that the user names, and for standard input. It leaves room for
+	// the export of a large cluster.
+	MaxFileSize = 512 * bounded.MiB
+	// maxFoundSize is for a file that is found in a directory, and maxTotalSize for all files.
+	maxFoundSize = 128 * bounded.MiB
+	maxTotalSize = bounded.GiB
+)
+
+// stdin is read once: a run reads its fleet again when it begins.
+var stdin = sync.OnceValues(func() ([]byte, error) { return bounded.ReadAll(os.Stdin, "it", MaxFileSize) })
+
+// reader finds files below a directory. What cannot be read is a problem of the fleet, and
+// ends nothing.
+type reader struct {
+	repo  *repofs.FS
+	files []*file
+	size  bounded.Size // of all files
+	// rendered: somebody renders the charts, and so their files are not read. See Collect.
+	rendered bool
+	charts   []chart
+	// seen are the files and directories that were found, by their paths without links.
+	seen map[string]bool
+}
+
+// file is what was found in a file.
+type file struct {
+	name string
+	text []byte
+	// namesOnly: of what does not say how a Rollout behaves the name will do.
+	namesOnly bool
+	Found
+}
+
+// chart is a directory with the numbers of its files.
+type chart struct {
+	dir      string
+	from, to int
+}
+
+// found reads the files that were found.
+func (r *reader) found() *Found {
+	each(len(r.files), func(i int) { r.files[i].parse() })
+	all := &Found{}
+	for _, c := range r.charts {
+		if r.rendered {
+			all.Charts = append(all.Charts, c.dir)
+		} else {
+			c.sum(r.files[c.from:c.to])
+		}
+	}
+	for _, f := range r.files {
+		all.Objects, all.Problems = append(all.Objects, f.Objects...), append(all.Problems, f.Problems...)
+	}
+	return all
+}
+
+// open reads a path that the user named: a directory, a file of any name, a pipe or standard
+// input.
+func (r *reader) open(name string) error {
+	if name == Stdin {
+		text, err := stdin()
+		if err != nil {
+			return fmt.Errorf("standard input: %w", err)
+		}
+		r.add("stdin", text)
+		return nil
+	}
+	info, err := r.repo.Stat(name)
+	if err != nil {
+		return r.missing(name, err)
+	}
+	real := r.repo.RealPath(name)
+	if r.seen[real] {
+		return nil
+	}
+	r.seen[real] = true
+	if info.IsDir() {
+		return r.directory(filepath.Clean(name))
+	}
+	file, err := os.Open(r.repo.Path(name))
+	if err != nil {
+		return repofs.Cause(err)
+	}
+	defer file.Close()
+	text, err := bounded.ReadAll(file, "the file", MaxFileSize)
+	if err == nil {
+		r.add(filepath.Clean(name), text)
+	}
+	return repofs.Cause(err)
+}
+
+// missing handles a named path that cannot be found: it may be one of the shipped examples.
+func (r *reader) missing(name string, err error) error {
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if text, ok := shipped(name); ok {
+		r.add(filepath.Base(name), text)
+		return nil
+	}
+	if strings.ContainsAny(name, "~*$") {
+		return fmt.Errorf("%w: taken as it is written, since a shell replaces no ~ or * behind a =", err)
+	}
+	return err
+}
+
+// shipped is a manifest of the examples, which shipped drills and pages name, where there
+// is no checkout.
+func shipped(path string) ([]byte, bool) {
+	name, ok := strings.CutPrefix(strings.TrimPrefix(filepath.ToSlash(filepath.Clean(path)), "../"), "manifests/")
+	if !ok {
+		return nil, false
+	}
+	text, err := manifests.Files.ReadFile(name)
+	return text, err == nil
+}
+
+func (r *reader) add(name string, text []byte) {
+	r.size += bounded.Size(len(text))
+	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.rendered})
+}
+
+// directory reads what is in a directory, by name.
+func (r *reader) directory(name string) error {
+	from := len(r.files)
+	entries, err := r.repo.ReadDir(name)
+	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
+	if hasChart && r.rendered {
+		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+			return ofChart(e.Name() + map[bool]string{true: "/"}[e.IsDir()])
+		})
+	}
+	for _, entry := range entries {
+		r.visit(filepath.Join(name, entry.Name()), entry)
+	}
+	if hasChart {
+		r.charts = append(r.charts, chart{filepath.ToSlash(name), from, len(r.files)})
+	}
+	return err
+}
+
+// chartFile makes a directory a Helm chart.
+const chartFile = "Chart.yaml"
+
+// sum puts one problem in place of those that the files of a chart have: its values are no
+// objects, nor are most templates.
+func (c chart) sum(files []*file) {
+	count := 0
+	for _, f := range files {
+		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return ofChart(strings.TrimPrefix(p.Place, c.dir+"/")) })
+		count += len(f.Problems) - len(others)
+		f.Problems = others
+	}
+	if count > 0 {
+		last := files[len(files)-1]
+		last.Problems = append(last.Problems, Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (unread as they stand: %d of its documents)", isChart, count)})
+	}
+}
+
+// ofChart says whether Helm reads a file of a chart
+// (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
+func ofChart(file string) bool {
+	top, _, below := strings.Cut(file, "/")
+	if below {
+		return top == "templates" || top == "charts"
+	}
+	return strings.HasPrefix(file, chartFile) || strings.HasPrefix(file, "values")
+}
+
+// visit reads a file or a directory. Links are followed, and nothing is read twice.
+func (r *reader) visit(name string, entry fs.DirEntry) {
+	manifest := slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
+	linked := entry.Type()&fs.ModeSymlink != 0
+	if !manifest && !linked && !entry.IsDir() {
+		return
+	}
+	info, err := r.repo.Stat(name)
+	if err != nil {
+		if manifest || mayBeDirectory(entry.Name(), err) {
+			r.unreadable(name, err)
+		}
+		return
+	}
+	real := r.repo.RealPath(name)
+	switch {
+	case r.seen[real] || info.IsDir() && strings.HasPrefix(entry.Name(), "."):
+	case info.IsDir():
+		r.seen[real] = true
+		err = r.directory(name)
+	case manifest && r.size > maxTotalSize:
+		err = fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
+	case manifest:
+		r.seen[real] = true
+		var text []byte
+		if text, err = r.repo.ReadFile(name, maxFoundSize); err == nil {
+			r.add(name, text)
+		}
+	}
+	if err != nil {
+		r.unreadable(name, err)
+	}
+}
+
+// mayBeDirectory reports whether a link that was not followed may lead to a directory that would
+// have been read.
+func mayBeDirectory(link string, err error) bool {
+	if outside, ok := errors.AsType[*repofs.OutsideError](err); ok {
+		return !outside.IsFile && !strings.HasPrefix(link, ".")
+	}
+	return filepath.Ext(link) == ""
+}
+
+func (r *reader) unreadable(name string, err error) {
+	r.files = append(r.files, &file{Found: Found{Problems: []Remark{Unreadable(name, err)}}})
+}
+
+// Unreadable returns the problem of a file that could not be read.
+func Unreadable(name string, err error) Remark {
+	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
+}
+
+// plain is a text as UTF-8 without a byte order mark, with line feeds alone: Windows'
+// editors and shells write others.
+func plain(text []byte) ([]byte, error) {
+	text, err := strictyaml.UTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // a decoder would hide what is invalid behind it
+	if err != nil || !utf8.Valid(text) {
+		return nil, errors.New("is not UTF-8: save it in that encoding")
+	}
+	if bytes.IndexByte(text, '\r') >= 0 {
+		text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
+	}
+	return text, nil
+}

@@ -1,0 +1,407 @@
+package manifest
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"unicode"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"reckon.dev/reckon/harness/util/strictyaml"
+)
+
+// document is one document of a file, with the line that it begins on.
+type document struct {
+	line int
+	text []byte
+}
+
+// documents splits a file at its markers (https://yaml.org/spec/1.2.2/#92-streams).
+func documents(text []byte) []document {
+	var out []document
+	begin, current := 0, document{line: 1}
+	for at, line := 0, 1; at < len(text); line++ {
+		next := at + len(lineAt(text[at:]))
+		if marker := text[at:next]; len(marker) >= 3 && (string(marker[:3]) == "---" || string(marker[:3]) == "...") && (len(marker) == 3 || isSpace(marker[3])) {
+			current.text = text[begin:at]
+			out = append(out, current)
+			begin, current = at+3, document{line: line}
+		}
+		at = next
+	}
+	current.text = text[begin:]
+	return append(out, current)
+}
+
+func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' }
+
+// lineAt is the first line of a text, with its end.
+func lineAt(text []byte) []byte {
+	if i := bytes.IndexByte(text, '\n'); i >= 0 {
+		return text[:i+1]
+	}
+	return text
+}
+
+// trimmed leaves out comments, directives and empty lines at the begin.
+func (d document) trimmed() document {
+	for len(d.text) > 0 {
+		line := lineAt(d.text)
+		if text := bytes.TrimSpace(line); len(text) > 0 && text[0] != '#' && text[0] != '%' {
+			break
+		}
+		d.line, d.text = d.line+1, d.text[len(line):]
+	}
+	return d
+}
+
+// joined splits a document in which a top-level apiVersion or kind comes again: exports
+// that were put together without a marker. A parser would keep one of them.
+func (d document) joined() []document {
+	var out []document
+	seen := map[string]bool{}
+	begin, line := 0, d.line
+	for at, now := 0, d.line; at < len(d.text); now++ {
+		text := lineAt(d.text[at:])
+		if field := topLevel(text); field == "apiVersion" || field == "kind" {
+			if seen[field] {
+				out = append(out, document{line, d.text[begin:at]})
+				begin, line, seen = at, now, map[string]bool{}
+			}
+			seen[field] = true
+		}
+		at += len(text)
+	}
+	return append(out, document{line, d.text[begin:]})
+}
+
+// topLevel is the field that a line without an indentation begins with, "" if none.
+func topLevel(line []byte) string {
+	if len(line) == 0 || isSpace(line[0]) {
+		return ""
+	}
+	name, rest, found := bytes.Cut(line, []byte(":"))
+	if !found || len(rest) > 0 && !isSpace(rest[0]) {
+		return ""
+	}
+	return string(bytes.Trim(bytes.TrimSpace(name), `"'`))
+}
+
+// long are kinds that are longer than all the rest of a fleet, and of which nobody wants more
+// than the name.
+var long = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
+
+// telling are the kinds that say how a workload behaves: of others the name will do.
+var telling = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
+
+// kindOf is what a line says of a kind if that is plain, "" if not.
+func kindOf(line []byte) string {
+	_, value, _ := bytes.Cut(line, []byte(":"))
+	value, _, _ = bytes.Cut(value, []byte(" #"))
+	kind := strings.Trim(string(bytes.TrimSpace(value)), `"'`)
+	if strings.ContainsFunc(kind, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		return ""
+	}
+	return kind
+}
+
+// short is the head of a document if only its name matters.
+func (d document) short(namesOnly bool) document {
+	var head []byte
+	kind, within := "", false
+	for at := 0; at < len(d.text); {
+		line := lineAt(d.text[at:])
+		if at += len(line); line[0] != '#' {
+			if field := topLevel(line); field != "" {
+				within = field == "apiVersion" || field == "kind" || field == "metadata"
+				if field == "kind" {
+					kind = kindOf(line)
+				}
+			}
+		}
+		if within {
+			head = append(head, line...)
+		}
+	}
+	if slices.Contains(long, kind) || namesOnly && kind != "" && !slices.Contains(telling, kind) && !strings.HasSuffix(kind, "List") {
+		return document{d.line, head}
+	}
+	return d
+}
+
+// parse reads the objects of a file, those of lists one by one.
+func (f *file) parse() {
+	text, err := plain(f.text)
+	if err != nil {
+		f.Problems = append(f.Problems, Remark{f.name, err.Error()})
+		return
+	}
+	for _, d := range documents(text) {
+		if d = d.trimmed(); len(d.text) == 0 {
+			continue
+		}
+		if d.text[0] == '{' || d.text[0] == '[' {
+			if values, err := stream(d.text); len(values) > 0 || err == nil {
+				f.take(d, values, false, err)
+				continue
+			}
+		}
+		for _, one := range d.joined() {
+			values, uniqueKeys, err := one.short(f.namesOnly).yaml()
+			if err != nil && helm.Match(one.text) {
+				err = errors.New("is a Helm template: render it first")
+			}
+			f.take(one, values, uniqueKeys, err)
+		}
+	}
+}
+
+// take keeps the objects of a document, and what is wrong with it. If the parser has seen that all
+// keys are unique, the text is not searched for duplicates.
+func (f *file) take(d document, values []any, uniqueKeys bool, err error) {
+	if err != nil {
+		f.Problems = append(f.Problems, d.problem(f.name, err))
+	}
+	of := &source{document: d, objects: len(values)}
+	for i, value := range values {
+		o, err := object(value)
+		switch {
+		case err != nil:
+			f.Problems = append(f.Problems, d.problem(f.name, err))
+		case o != nil:
+			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, written: &written{of, i}}, uniqueKeys)
+		}
+	}
+}
+
+func (f *file) keep(o Object, uniqueKeys bool) {
+	if field, err := invalidCompanion(o); err != nil {
+		f.Problems = append(f.Problems, Remark{fmt.Sprintf("%s:%d", f.name, o.Find(field...).Line), err.Error()})
+		return
+	}
+	if !uniqueKeys {
+		o.findDuplicates()
+	}
+	f.Objects = append(f.Objects, o)
+}
+
+// yaml reads a document of one value.
+func (d document) yaml() (values []any, uniqueKeys bool, err error) {
+	items, uniqueKeys, itemErr := d.items()
+	if items != nil {
+		return items, uniqueKeys, nil
+	}
+	content, uniqueKeys, err := decode(d.text)
+	switch {
+	case errors.Is(err, errDocumentTooLarge) && itemErr != nil:
+		return nil, false, itemErr
+	case errors.Is(err, errDocumentTooLarge) && !mayBeManifest.Match(d.text):
+		return nil, false, errors.New(noKind) // such as a lock file
+	case err != nil:
+		return nil, false, err
+	}
+	return flat(content), uniqueKeys, nil
+}
+
+// mayBeManifest matches a document whose top level is indented, is not a block mapping, or has a
+// key of a Kubernetes object.
+var mayBeManifest = regexp.MustCompile(`(?m)\A\W|^["']?(apiVersion|kind|items)["']? *:`)
+
+// items reads a List item by item, as the parser takes forty times the memory of what it
+// reads at once. Nil: the document is none, or only to be understood as a whole. The error is
+// that of the first item that cannot be read alone.
+func (d document) items() (values []any, uniqueKeys bool, err error) {
+	header, pieces := d.pieces()
+	if len(pieces) == 0 {
+		return nil, false, nil
+	}
+	above, _, _ := decode(header)
+	list, ok := above.(map[string]any)
+	if !ok {
+		return nil, false, nil
+	}
+	read, unique, errs := make([]any, len(pieces)), make([]bool, len(pieces)), make([]error, len(pieces))
+	each(len(pieces), func(i int) { read[i], unique[i], errs[i] = decode(pieces[i].text) })
+	var items []any
+	for i, piece := range pieces {
+		if errs[i] != nil {
+			line, text := splitLine(errs[i])
+			return nil, false, fmt.Errorf("line %d: %s", piece.line-d.line+line, text)
+		}
+		item, _ := read[i].([]any)
+		if len(item) != 1 {
+			return nil, false, nil
+		}
+		items = append(items, item...)
+	}
+	list["items"] = items
+	return flat(list), !slices.Contains(unique, false), nil
+}
+
+// each calls a function for all of n indices, on all processors.
+func each(n int, do func(i int)) {
+	var all sync.WaitGroup
+	workers := runtime.GOMAXPROCS(0)
+	for first := range workers {
+		all.Go(func() {
+			for i := first; i < n; i += workers {
+				do(i)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// pieces are the items of a List in block style, each as a list of one, and the rest.
+func (d document) pieces() (header []byte, items []document) {
+	begin, dash, within := document{}, -1, false
+	end := func(at int) {
+		if within && dash >= 0 {
+			begin.text = begin.text[:len(begin.text)-len(d.text)+at]
+			items = append(items, begin)
+		}
+	}
+	for at, now := 0, d.line; at < len(d.text); now++ {
+		line := lineAt(d.text[at:])
+		indent := len(line) - len(bytes.TrimLeft(line, " "))
+		item := len(line) > indent+1 && line[indent] == '-' && isSpace(line[indent+1])
+		switch {
+		case within && item && (dash < 0 || indent == dash):
+			end(at)
+			begin, dash = document{now, d.text[at:]}, indent
+		case within && (indent > 0 || line[0] == '#' || line[0] == '\n'):
+		case string(bytes.TrimSpace(line)) == "items:" && indent == 0:
+			within = true
+		default:
+			end(at)
+			header, within = append(header, line...), false
+		}
+		at += len(line)
+	}
+	end(len(d.text))
+	return header, items
+}
+
+// stream reads the values of a JSON text one after the other. The error comes with those
+// before it.
+func stream(text []byte) ([]any, error) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var out []any
+	for {
+		if rest := (document{text: text[d.InputOffset():]}).trimmed(); len(rest.text) == 0 { // of which YAML's comments are no part
+			return out, nil
+		}
+		var content any
+		if err := d.Decode(&content); err != nil {
+			at := d.InputOffset()
+			if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+				at = min(syntax.Offset, int64(len(text)))
+			}
+			return out, fmt.Errorf("line %d: %w", 1+bytes.Count(text[:at], []byte("\n")), err)
+		}
+		if err := utiljson.ConvertInterfaceNumbers(&content, 0); err != nil {
+			return out, err
+		}
+		out = append(out, flat(content)...)
+	}
+}
+
+// flat are the objects of a value: those of lists, or itself. What a server keeps about
+// who wrote what is most of an export, and goes at once.
+func flat(content any) []any {
+	items, list := content.([]any)
+	fields, _ := content.(map[string]any)
+	if !list {
+		items, list = fields["items"].([]any)
+	}
+	if !list {
+		delete(Mapping(fields, "metadata"), "managedFields")
+		return []any{content}
+	}
+	kind, typed := strings.CutSuffix(Text(fields, "kind"), "List")
+	var out []any
+	for _, item := range items {
+		if o, ok := item.(map[string]any); ok && typed && kind != "" && o["kind"] == nil { // as a server lists them
+			o["apiVersion"], o["kind"] = fields["apiVersion"], kind
+		}
+		out = append(out, flat(item)...)
+	}
+	return out
+}
+
+// object reads a manifest. Nil: there is nothing in it.
+func object(content any) (*unstructured.Unstructured, error) {
+	if content == nil { // comments only
+		return nil, nil
+	}
+	if text, ok := content.(string); ok && tabular.MatchString(text) {
+		return nil, errors.New("is a table as kubectl get prints it: add -o yaml there")
+	}
+	fields, ok := content.(map[string]any)
+	if !ok {
+		return nil, errors.New(noObject)
+	}
+	o := &unstructured.Unstructured{Object: fields}
+	_, resources := fields["resources"].([]any)
+	switch {
+	case strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/") || o.GetKind() == "" && resources:
+		return nil, errors.New(isKustomization)
+	case o.GetKind() == "" && o.GetAPIVersion() != "" && fields["name"] != nil && fields["version"] != nil:
+		return nil, errors.New(isChartFile)
+	case o.GetKind() == "" && o.GroupVersionKind().Group == argo:
+		return nil, errors.New("has no kind: expected one, such as Rollout")
+	case o.GetKind() == "Rollout" && o.GetAPIVersion() == "":
+		return nil, errors.New("is a Rollout without apiVersion: expected " + argo + "/v1alpha1")
+	case (o.GetAPIVersion() == "") != (o.GetKind() == "") && o.GetName() != "" && fields["spec"] != nil:
+		return nil, errors.New("has metadata and a spec, but not both apiVersion and kind")
+	case o.GetAPIVersion() == "" || o.GetKind() == "":
+		return nil, errors.New(noKind)
+	case o.GetName() == "":
+		return nil, fmt.Errorf("%s has no metadata.name", o.GetKind())
+	}
+	return o, nil
+}
+
+// tabular finds the head of a table of kubectl.
+var tabular = regexp.MustCompile(`^(NAMESPACE\s+)?NAME\s`)
+
+// helm finds a placeholder of a Helm template by the objects and functions that only
+// Helm has (https://helm.sh/docs/chart_template_guide/builtin_objects/): analyses, and
+// annotations for agents, have others.
+var helm = regexp.MustCompile(`\{\{[^}]*(\.(Values|Release|Chart|Capabilities|Files|Template)\b|\binclude\s)`)
+
+// lineOf finds the line that an error names, counted from the document's begin.
+var lineOf = regexp.MustCompile(`\bline (\d+): ?`)
+
+// splitLine returns the line that an error names, or 1, and the rest of its text.
+func splitLine(err error) (line int, text string) {
+	line, text = 1, err.Error()
+	if m := lineOf.FindStringSubmatch(text); m != nil {
+		line, _ = strconv.Atoi(m[1]) // digits only
+		text = strings.Replace(text, m[0], "", 1)
+	}
+	return line, text
+}
+
+func (d document) problem(file string, err error) Remark {
+	line, text := splitLine(err)
+	if strings.HasPrefix(text, "yaml: ") {
+		for _, at := range []int{line, line - 1, 1} { // the parser may notice it later
+			if why := strictyaml.Unseen(d.text, at); why != "" {
+				line, text = at, text+why
+				break
+			}
+		}
+	}
+	return Remark{fmt.Sprintf("%s:%d", file, d.line+line-1), strings.Join(strings.Fields(text), " ")}
+}

@@ -1,0 +1,89 @@
+package manifest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// Problems of documents that are not manifests at all.
+const (
+	noObject = "is no object: expected apiVersion, kind and metadata"
+	noKind   = "has no apiVersion or no kind: expected a Kubernetes object"
+)
+
+// Problems of the input of another tool.
+const (
+	isKustomization = "is a kustomization: render it first, with kustomize build"
+	isChartFile     = "is the Chart.yaml of a Helm chart: render it first, with helm template"
+	isChart         = "is a Helm chart: render it first, with helm template"
+)
+
+// Hides says whether a problem may hide a Rollout: documents of other things do not, nor do
+// those that are there twice, see Fleet.Twins.
+func (r Remark) Hides() bool {
+	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
+}
+
+// Review sorts the problems of manifests from which a scenario takes one workload. A document
+// that cannot be read is an error: it may be the workload's autoscaler or PodDisruptionBudget,
+// without which the prediction could wrongly be safe. Unrendered input of Kustomize or Helm and
+// objects that occur twice are notes.
+func Review(problems []Remark) (notes []string, err error) {
+	const maxNotes = 3
+	for _, p := range problems {
+		switch {
+		case p.Text == noObject || p.Text == noKind:
+		case !p.Hides() || p.Text == isKustomization || p.Text == isChartFile || strings.HasPrefix(p.Text, isChart):
+			notes = append(notes, p.String())
+		default:
+			return nil, fmt.Errorf("%s; fix or remove this document, because it may affect the result", p)
+		}
+	}
+	if more := len(notes) - maxNotes; more > 0 {
+		notes = append(notes[:maxNotes], fmt.Sprintf("%d more documents are not used", more))
+	}
+	return notes, nil
+}
+
+// companionGroups are the API groups of the kinds that change a prediction about a workload.
+var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh", "PodDisruptionBudget": "policy"}
+
+// IsCompanion reports whether an object is an autoscaler or a PodDisruptionBudget.
+func IsCompanion(o Object) bool {
+	group, known := companionGroups[o.GetKind()]
+	return known && group == o.GroupVersionKind().Group
+}
+
+// invalidCompanion returns the field that makes an autoscaler or a PodDisruptionBudget unreadable.
+// Such an object would otherwise be skipped or get default values, and change the result unnoticed.
+func invalidCompanion(o Object) (field []string, err error) {
+	gvk := o.GroupVersionKind()
+	for kind, group := range companionGroups {
+		switch {
+		case gvk.Kind == kind && gvk.Group != group && (gvk.Group == "" || suggest.Hint(gvk.Group, []string{group}) != ""):
+			return []string{"apiVersion"}, fmt.Errorf("%s: apiVersion is %q, expected the group %s", o, o.GetAPIVersion(), group)
+		case gvk.Kind != kind && gvk.Group == group && isMisspelling(gvk.Kind, kind):
+			return []string{"kind"}, fmt.Errorf("unknown kind %q, did you mean %q?", gvk.Kind, kind)
+		}
+	}
+	if s, ok := ScalerOf(o); ok {
+		for _, at := range []string{s.LeastAt, s.MostAt} {
+			field = strings.Split(at, ".")
+			switch value := Mapping(o.Object, "spec")[field[1]]; value.(type) {
+			case nil, int64:
+			default:
+				return field, fmt.Errorf("%s: %s is %#v, expected an integer without quotes", o, at, value)
+			}
+		}
+	}
+	return nil, nil
+}
+
+// isMisspelling reports whether got is near kind and is not another kind of the same API group.
+func isMisspelling(got, kind string) bool {
+	others := []string{"ScaledJob", "PodSecurityPolicy"}
+	return !slices.Contains(others, got) && suggest.Hint(got, []string{kind}) != ""
+}

@@ -1,0 +1,217 @@
+package render
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// application is what an Application of Argo CD says of what it deploys
+// (https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/).
+type application struct {
+	Spec struct {
+		Source      *source  `json:"source"`
+		Sources     []source `json:"sources"`
+		Destination struct {
+			Namespace string `json:"namespace"`
+		} `json:"destination"`
+	} `json:"spec"`
+}
+
+type source struct {
+	RepoURL string `json:"repoURL"`
+	Path    string `json:"path"`
+	Chart   string `json:"chart"`
+	Ref     string `json:"ref"`
+	Helm    struct {
+		ReleaseName             string         `json:"releaseName"`
+		Namespace               string         `json:"namespace"`
+		ValueFiles              []string       `json:"valueFiles"`
+		IgnoreMissingValueFiles bool           `json:"ignoreMissingValueFiles"`
+		Values                  string         `json:"values"`
+		ValuesObject            map[string]any `json:"valuesObject"`
+		Parameters              []struct {
+			Name        string `json:"name"`
+			Value       string `json:"value"`
+			ForceString bool   `json:"forceString"`
+		} `json:"parameters"`
+		FileParameters []any `json:"fileParameters"`
+	} `json:"helm"`
+	Plugin map[string]any `json:"plugin"`
+}
+
+// deployment is one source of an Application.
+type deployment struct {
+	manifest.Object
+	source
+	application
+	repository
+	// at is the path of the source in the Application.
+	at []string
+}
+
+// isArgo says whether an object is of a kind of Argo CD.
+func isArgo(o manifest.Object, kind string) bool {
+	return o.GetKind() == kind && o.GroupVersionKind().Group == "argoproj.io"
+}
+
+// take keeps objects that were read or made, and plans what the Applications among them deploy.
+func (p *planner) take(objects []manifest.Object) {
+	var all []manifest.Object
+	for _, o := range objects {
+		switch {
+		case isArgo(o, "Application"):
+			all = append(all, o)
+		case isArgo(o, "ApplicationSet"):
+			p.unseen(o, "the Applications that it makes are not known here: argocd appset generate -o yaml gives them")
+		default:
+			p.found.Objects = append(p.found.Objects, o)
+		}
+	}
+	for _, o := range all {
+		p.deploy(o)
+	}
+}
+
+// problem notes what is wrong with an object, on the line of a field.
+func (p *planner) problem(o manifest.Object, text string, field ...string) {
+	p.found.Problems = append(p.found.Problems, notRendered(o, text, field))
+}
+
+// unseen notes that an object is about something that is not here.
+func (p *planner) unseen(o manifest.Object, text string, field ...string) {
+	p.found.Unseen = append(p.found.Unseen, notRendered(o, text, field))
+}
+
+func notRendered(o manifest.Object, text string, field []string) manifest.Remark {
+	return manifest.Remark{Place: fmt.Sprintf("%s:%d", o.File, o.Find(field...).Line), Text: fmt.Sprintf("%s is not rendered: %s", o, text)}
+}
+
+// elsewhere is the error for what another repository has.
+type elsewhere string
+
+func (e elsewhere) Error() string { return string(e) }
+
+// deploy plans the renderings of an Application.
+func (p *planner) deploy(o manifest.Object) {
+	var app application
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &app); err != nil {
+		p.problem(o, oneLine(err), "spec")
+		return
+	}
+	repository := p.charts.repositoryOf(o.File)
+	all := []deployment{}
+	for i, s := range app.Spec.Sources {
+		all = append(all, deployment{o, s, app, repository, []string{"spec", "sources", fmt.Sprint(i)}})
+	}
+	if len(all) == 0 && app.Spec.Source != nil {
+		all = append(all, deployment{o, *app.Spec.Source, app, repository, []string{"spec", "source"}})
+	}
+	for _, d := range all {
+		field, err := p.source(d)
+		if _, ok := errors.AsType[elsewhere](err); ok {
+			p.unseen(o, err.Error(), slices.Concat(d.at, field)...)
+		} else if err != nil {
+			p.problem(o, err.Error(), slices.Concat(d.at, field)...)
+		}
+	}
+}
+
+// source plans the rendering of one source. The error is with the field that it is about.
+func (p *planner) source(d deployment) (field []string, err error) {
+	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
+	switch {
+	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
+		return nil, nil // only others' values are there
+	case d.Chart != "":
+		return []string{"chart"}, elsewhere(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes", d.Chart, public(d.RepoURL)))
+	case !d.is(d.RepoURL):
+		return []string{"repoURL"}, elsewhere(public(d.RepoURL) + " is another repository")
+	case d.Plugin != nil:
+		return []string{"plugin"}, elsewhere("a plugin renders it")
+	}
+	inside := d.has(path.Join(d.root, d.env(d.source.Path)))
+	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutside(err) {
+		return []string{"path"}, fileError(dir, err)
+	} else if !inside || err != nil || !info.IsDir() {
+		return []string{"path"}, fmt.Errorf("the repository has no directory %s", d.source.Path)
+	}
+	if !p.charts.isChart(dir) {
+		return []string{"path"}, p.manifests(dir, d)
+	}
+	l := p.charts.load(dir)
+	p.taken[p.charts.repo.RealPath(dir)] = true
+	if l.err != nil {
+		return []string{"path"}, fmt.Errorf("the chart cannot be loaded: %s", oneLine(l.err))
+	}
+	r := &rendering{
+		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Place(), name: d.String() + " of " + d.Place() + " " + yamlpos.Join(d.at),
+		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, d.Spec.Destination.Namespace, p.Namespace),
+	}
+	if field, err := p.valuesOf(d, r); err != nil {
+		return append([]string{"helm"}, field...), err
+	}
+	p.add(r)
+	return nil, nil
+}
+
+// manifests gives objects that are kept as they are the namespace to which they are deployed, and
+// reads them if nobody did.
+func (p *planner) manifests(dir string, d deployment) error {
+	within := func(o manifest.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
+	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
+		p.seen[dir] = true // it may name itself
+		more, err := manifest.Collect(p.charts.repo, dir)
+		if err != nil {
+			return err
+		}
+		p.found.Problems = append(p.found.Problems, more.Problems...)
+		p.take(more.Objects)
+	}
+	for _, o := range p.found.Objects {
+		if within(o) && o.GetNamespace() == "" && d.Spec.Destination.Namespace != "" {
+			o.SetNamespace(d.Spec.Destination.Namespace)
+		}
+	}
+	return nil
+}
+
+// variable finds those that Argo CD sets
+// (https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/).
+var variable = regexp.MustCompile(`\$\{?(ARGOCD_APP_\w+)\}?`)
+
+func (d deployment) env(text string) string {
+	return variable.ReplaceAllStringFunc(text, func(found string) string {
+		switch variable.FindStringSubmatch(found)[1] {
+		case "ARGOCD_APP_NAME":
+			return d.GetName()
+		case "ARGOCD_APP_NAMESPACE":
+			return d.Spec.Destination.Namespace
+		case "ARGOCD_APP_SOURCE_PATH":
+			return d.source.Path
+		}
+		return found
+	})
+}
+
+// public is an address without a password.
+func public(address string) string {
+	scheme, rest, ok := strings.Cut(address, "://")
+	if !ok {
+		return address
+	}
+	if at := strings.LastIndex(strings.SplitN(rest, "/", 2)[0], "@"); at >= 0 {
+		rest = rest[at+1:]
+	}
+	return scheme + "://" + rest
+}

@@ -1,0 +1,316 @@
+package render
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+	"helm.sh/helm/v4/pkg/ignore"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// Files of a chart (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
+const (
+	chartFile  = "Chart.yaml"
+	valuesFile = "values.yaml"
+	subcharts  = "charts"
+)
+
+// charts are those of a repository, each loaded once.
+type charts struct {
+	repo *repofs.FS
+	helm *helmPool
+	// timeout is the CPU time limit of one release; 0 selects the default.
+	timeout time.Duration
+	all     map[chartKey]*loaded
+	// problems are the dependencies that are missing.
+	problems []manifest.Remark
+	size     int // of all texts, in bytes
+	// files are where the texts of charts stand, same those that are known by what they say, and
+	// archives the charts in them.
+	files    map[*common.File]*file
+	same     map[digest]*file
+	archives map[digest]*chart.Chart
+
+	mu sync.Mutex
+	// values are those that charts have themselves.
+	values map[*common.File]*values
+	marked map[*common.File]*common.File
+	// numbered are where the marked templates stand, by the numbers in their marks.
+	numbered []*file
+	// rules are what is known of templates, by their lines.
+	rules map[string]bool
+}
+
+// chartKey identifies a chart directory, however many links lead to it.
+type chartKey struct {
+	realPath string
+	copied   bool
+}
+
+// digest is that of a text.
+type digest = [sha256.Size]byte
+
+// file is where somebody edits a text. Copies, as charts below others are, are one with what they
+// were copied from, if that is there, and with each other.
+type file struct {
+	name   string
+	copied bool
+	// readers are how many renderings take it.
+	readers int
+}
+
+// loaded is a chart for any number of renderings.
+type loaded struct {
+	dir   string
+	chart *chart.Chart
+	err   error
+	// used are the directories of charts that it has from beside it.
+	used  []string
+	usage usage
+}
+
+func newCharts(repo *repofs.FS, helm *helmPool, timeout time.Duration) *charts {
+	return &charts{
+		repo: repo, helm: helm, timeout: timeout,
+		all: map[chartKey]*loaded{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
+		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{}, rules: map[string]bool{},
+	}
+}
+
+// load reads a chart that somebody keeps, and those that it depends on, as far as they are in the
+// repository.
+func (c *charts) load(dir string) *loaded { return c.once(dir, false) }
+
+func (c *charts) once(dir string, copied bool) *loaded {
+	key := chartKey{c.repo.RealPath(dir), copied}
+	if there := c.all[key]; there != nil {
+		return there
+	}
+	out := &loaded{dir: dir, err: errors.New("it depends on itself")} // until it is loaded
+	c.all[key] = out
+	var err error
+	if out.chart, err = c.read(dir); err == nil {
+		err = c.admit(out.chart, dir, copied)
+	}
+	if err == nil {
+		err = c.vendored(out)
+	}
+	if err == nil {
+		err = c.depend(out)
+	}
+	out.err = err
+	return out
+}
+
+func (c *charts) read(dir string) (*chart.Chart, error) {
+	w := walk{repo: c.repo, dir: dir, rules: ignore.Empty()}
+	// If the file exists and cannot be read, the walk reports it.
+	if text, err := c.repo.ReadFile(path.Join(dir, ignore.HelmIgnore), maxValuesSize); err == nil {
+		if w.rules, err = ignore.Parse(bytes.NewReader(text)); err != nil {
+			return nil, fmt.Errorf("%s: %w", ignore.HelmIgnore, err)
+		}
+	}
+	w.rules.AddDefaults()
+	if err := w.files("."); err != nil {
+		return nil, err
+	}
+	return loader.LoadFiles(w.found)
+}
+
+// admit keeps a chart that was read, unless it exceeds a size limit.
+func (c *charts) admit(read *chart.Chart, dir string, copied bool) error {
+	if err := checkChartSize(read); err != nil {
+		return err
+	}
+	size, _ := chartSize(read)
+	if c.size+size > maxChartsSize {
+		return fmt.Errorf("all charts together are larger than the limit of %d MiB; check fewer at a time", maxChartsSize>>20)
+	}
+	c.size += size
+	c.place(read, dir, copied)
+	return nil
+}
+
+// isChart reports whether a directory has a Chart.yaml. One that cannot be read counts, so that
+// loading the chart reports it.
+func (c *charts) isChart(dir string) bool {
+	info, err := c.repo.Stat(path.Join(dir, chartFile))
+	return repofs.IsOutside(err) || err == nil && !info.IsDir()
+}
+
+// vendored loads the charts below charts/, which are directories and archives.
+func (c *charts) vendored(l *loaded) error {
+	dir := path.Join(l.dir, subcharts)
+	entries, err := c.repo.ReadDir(dir)
+	if repofs.IsOutside(err) || errors.Is(err, fs.ErrPermission) { // most charts have no such directory
+		return fileError(dir, err)
+	}
+	for _, entry := range entries {
+		name := path.Join(dir, entry.Name())
+		var sub *chart.Chart
+		var err error
+		switch {
+		case strings.ContainsAny(entry.Name()[:1], "_."):
+			continue
+		case path.Ext(name) == ".tgz":
+			sub, err = c.archive(name)
+		case c.isChart(name):
+			below := c.once(name, true)
+			sub, err = below.chart, below.err
+		default:
+			continue
+		}
+		if err != nil {
+			return fileError(path.Join(subcharts, entry.Name()), err)
+		}
+		if err := l.addSubchart(sub); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *loaded) addSubchart(sub *chart.Chart) error {
+	l.chart.AddDependency(copied(sub))
+	return checkChartSize(l.chart)
+}
+
+// archive loads a packed chart, of which each service of a fleet may have one.
+func (c *charts) archive(name string) (*chart.Chart, error) {
+	text, err := c.repo.ReadFile(name, maxChartSize)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(text)
+	if there := c.archives[sum]; there != nil {
+		return there, nil
+	}
+	// Helm limits each archive, but not the archives inside it: try it in the sandbox first.
+	if _, _, err := c.helm.Call(helmJob{Archive: text}, cmp.Or(c.timeout, baseTimeout)); err != nil {
+		return nil, err
+	}
+	out, err := loader.LoadArchive(bytes.NewReader(text))
+	if err == nil {
+		err = c.admit(out, name, true)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.archives[sum] = out
+	return out, nil
+}
+
+// place records which files the texts of a chart and its subcharts come from.
+func (c *charts) place(of *chart.Chart, dir string, copied bool) {
+	for _, f := range slices.Concat(of.Raw, of.Templates) {
+		c.files[f] = c.file(of.Name(), path.Join(dir, f.Name), f, copied)
+	}
+	for _, sub := range of.Dependencies() {
+		c.place(sub, path.Join(dir, subcharts, sub.Name()), copied)
+	}
+}
+
+func (c *charts) file(chart, name string, f *common.File, copied bool) *file {
+	sum := sha256.Sum256(slices.Concat([]byte(chart+"\x00"+f.Name+"\x00"), f.Data))
+	there := c.same[sum]
+	switch {
+	case there == nil:
+		there = &file{name: name, copied: copied}
+		c.same[sum] = there
+	case there.name == name || copied:
+	case there.copied:
+		there.name, there.copied = name, false
+	default: // two that are kept apart
+		return &file{name: name}
+	}
+	return there
+}
+
+// depend looks for the dependencies that are not below charts/. Those that stand beside the
+// chart are taken from there, as `helm dependency build` copies them.
+func (c *charts) depend(l *loaded) error {
+	for i, want := range l.chart.Metadata.Dependencies {
+		if slices.ContainsFunc(l.chart.Dependencies(), func(there *chart.Chart) bool {
+			return there.Name() == want.Name && (want.Version == "" || chartutil.IsCompatibleRange(want.Version, there.Metadata.Version))
+		}) {
+			continue
+		}
+		why := "which is not below charts/: run helm dependency build"
+		if dir, local := strings.CutPrefix(want.Repository, "file://"); local {
+			if !path.IsAbs(dir) {
+				dir = path.Join(l.dir, dir)
+			}
+			sub := c.load(dir)
+			if sub.err == nil {
+				l.used = append(l.used, sub.dir)
+				if err := l.addSubchart(sub.chart); err != nil {
+					return err
+				}
+				continue
+			}
+			if repofs.IsOutside(sub.err) {
+				why = "which was not read: " + oneLine(sub.err)
+			}
+		}
+		c.problems = append(c.problems, manifest.Remark{
+			Place: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
+			Text:  fmt.Sprintf("the chart is rendered without its dependency %s %s, %s", want.Name, want.Version, why),
+		})
+	}
+	return nil
+}
+
+// line is that of a field of Chart.yaml.
+func (l *loaded) line(field ...string) int {
+	for _, f := range l.chart.Raw {
+		if f.Name == chartFile {
+			text, _ := yamlpos.Parse(f.Data, 1) // Helm has read it
+			return text.Find(field...).Line
+		}
+	}
+	return 1
+}
+
+// count notes that there is one rendering more of a chart.
+func (c *charts) count(of *chart.Chart) {
+	for _, f := range of.Raw {
+		if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {
+			c.files[f].readers++
+		}
+	}
+	for _, sub := range of.Dependencies() {
+		c.count(sub)
+	}
+}
+
+// copied is a chart that a rendering may change: Helm takes out of it what is switched off,
+// and puts in what is imported.
+func copied(c *chart.Chart) *chart.Chart {
+	out, metadata := *c, *c.Metadata
+	metadata.Dependencies = nil
+	for _, d := range c.Metadata.Dependencies {
+		metadata.Dependencies = append(metadata.Dependencies, new(*d))
+	}
+	out.Metadata = &metadata
+	out.SetDependencies()
+	for _, sub := range c.Dependencies() {
+		out.AddDependency(copied(sub))
+	}
+	return &out
+}

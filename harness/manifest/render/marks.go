@@ -1,0 +1,113 @@
+package render
+
+import (
+	"bytes"
+	"path"
+	"strconv"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// marks say which line of which template writes a field of an object.
+type marks struct {
+	find func(path ...string) yamlpos.Place
+	// lines are those of the text that has the object; some have no mark.
+	lines []Origin
+	// template is for what no marked line writes.
+	template Origin
+}
+
+func (m marks) of(want []string) Origin {
+	for depth := len(want); depth > 0 && m.find != nil; depth-- {
+		found := m.find(want[:depth]...)
+		if found.Depth == depth && m.lines[found.Line-1].File != "" {
+			out := m.lines[found.Line-1]
+			out.Field = yamlpos.Join(want[:depth])
+			return out
+		}
+	}
+	return m.template
+}
+
+// mark renders an object from templates that mark what they write. Not ok if they then give
+// something else, as some compare or cut texts.
+func (t *trace) mark(c *chart.Chart) (marks, bool) {
+	out := marks{template: t.source(c, t.template).origin(1, nil)}
+	files, err := t.run(t.charts.marks(c), t.with(nil), true)
+	if err != nil {
+		return out, false
+	}
+	text := files[t.template]
+	for line := range strings.SplitSeq(text, "\n") {
+		var from Origin
+		if found := mark.FindStringSubmatch(line); found != nil {
+			from = t.charts.marker(found[1], found[2])
+		}
+		out.lines = append(out.lines, from)
+	}
+	found := manifest.Parse(t.template, []byte(mark.ReplaceAllString(text, "")))
+	if len(found.Objects) <= t.item {
+		return out, false
+	}
+	out.find = found.Objects[t.item].Finder()
+	return out, found.Objects[t.item].GetKind() == t.object["kind"]
+}
+
+// marks is a chart whose templates mark what they write.
+func (c *charts) marks(of *chart.Chart) *chart.Chart {
+	out := *of
+	out.Templates = make([]*common.File, len(of.Templates))
+	for i, f := range of.Templates {
+		out.Templates[i] = c.markedFile(f)
+	}
+	subs := of.Dependencies()
+	out.SetDependencies()
+	for _, sub := range subs {
+		out.AddDependency(c.marks(sub))
+	}
+	return &out
+}
+
+func (c *charts) markedFile(f *common.File) *common.File {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.marked[f] == nil {
+		c.marked[f] = &common.File{Name: f.Name, Data: shapeOf(f.Data).marked(len(c.numbered))}
+		c.numbered = append(c.numbered, c.files[f])
+	}
+	return c.marked[f]
+}
+
+// marker is the line that a mark names.
+func (c *charts) marker(file, line string) Origin {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i, _ := strconv.Atoi(file) // digits only
+	n, _ := strconv.Atoi(line)
+	if i >= len(c.numbered) { // a template wrote something that looks like a mark
+		return Origin{}
+	}
+	return c.numbered[i].origin(n, nil)
+}
+
+// only is a chart without the templates that another one cannot need.
+func only(of *chart.Chart, template string) *chart.Chart {
+	out := *of
+	out.Templates = nil
+	for _, f := range of.Templates {
+		if name := path.Join(of.ChartFullPath(), f.Name); name == template || strings.HasPrefix(path.Base(name), "_") || bytes.Contains(f.Data, []byte("define")) {
+			out.Templates = append(out.Templates, f)
+		}
+	}
+	subs := of.Dependencies()
+	out.SetDependencies()
+	for _, sub := range subs {
+		out.AddDependency(only(sub, template))
+	}
+	return &out
+}

@@ -1,0 +1,133 @@
+package render
+
+import (
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// Origin is the text that decides a field of an object: who wants it otherwise edits it there.
+type Origin struct {
+	File string
+	Line int
+	// Field is the path there: "canary.steps" in a values file, the object's own in a manifest
+	// and in a template.
+	Field string
+	// Shared: other releases have it from there too.
+	Shared bool
+}
+
+// Origin says what decides a field such as "spec.strategy.canary.steps[2]". For one that is not
+// set that is what could set it: the value for which a chart leaves it out, or else the nearest
+// field around it.
+func (s *Source) Origin(o manifest.Object, field string) Origin {
+	want := yamlpos.Path(field)
+	at, rendered := s.origins[o.Unstructured]
+	if !rendered {
+		found := o.Find(want...)
+		return Origin{File: o.File, Line: found.Line, Field: yamlpos.Join(want[:found.Depth])}
+	}
+	return s.trace(at, o.Object).decides(want)
+}
+
+// trace is that of an object. The last ones are kept: people ask for several fields of one.
+func (s *Source) trace(at origin, object map[string]any) *trace {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.traces {
+		if t.origin == at {
+			return t
+		}
+	}
+	t := &trace{origin: at, object: object}
+	const kept = 16
+	s.traces = append(s.traces[max(0, len(s.traces)-kept+1):], t)
+	return t
+}
+
+// written is where a path of the values was written last, and by which of the release's values,
+// from 1; 0 is the chart. The first fields of the path, as many as are known, are there.
+func (t *trace) written(want []string, known int) (Origin, int) {
+	for _, path := range globals(want) {
+		known := known - len(want) + len(path)
+		for i, v := range slices.Backward(t.values) {
+			if found := v.find(path...); decides(found, known) {
+				return v.from.origin(found.Line, path[:found.Depth]), i + 1
+			}
+		}
+		if found, ok := t.charts.inherited(t.prepared, path, known); ok {
+			return found, 0
+		}
+	}
+	if from := imported(t.prepared, want); from != nil {
+		return t.written(from, known-len(want)+len(from))
+	}
+	return Origin{}, 0
+}
+
+func (f *file) origin(line int, path []string) Origin {
+	return Origin{File: f.name, Line: line, Field: yamlpos.Join(path), Shared: f.readers > 1}
+}
+
+func decides(found yamlpos.Place, known int) bool {
+	return found.Depth > 0 && (found.Depth >= known || found.Final)
+}
+
+// globals are the paths that make a path in a chart below another: its globals are those of
+// the charts above it first.
+func globals(want []string) [][]string {
+	at := slices.Index(want, common.GlobalKey)
+	var out [][]string
+	for above := range max(at, 0) {
+		out = append(out, slices.Concat(want[:above], want[at:]))
+	}
+	return append(out, want)
+}
+
+// inherited is where a chart writes a path of its values: itself, or a chart below it.
+func (c *charts) inherited(of *chart.Chart, want []string, known int) (Origin, bool) {
+	for _, f := range of.Raw {
+		if f.Name != valuesFile {
+			continue
+		}
+		if found := c.own(f).find(want...); decides(found, known) {
+			return c.files[f].origin(found.Line, want[:found.Depth]), true
+		}
+	}
+	for _, sub := range of.Dependencies() {
+		if known > 1 && sub.Name() == want[0] {
+			return c.inherited(sub, want[1:], known-1)
+		}
+	}
+	return Origin{}, false
+}
+
+// own are the values that a chart has itself.
+func (c *charts) own(f *common.File) *values {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.values[f] == nil {
+		c.values[f], _ = readValues(c.files[f], f.Data, 1) // Helm has read it
+	}
+	return c.values[f]
+}
+
+// imported is the path in a chart below another that a path comes from by import-values, nil if
+// from none (https://helm.sh/docs/topics/charts/#importing-child-values-via-dependencies).
+func imported(c *chart.Chart, want []string) []string {
+	for _, d := range c.Metadata.Dependencies {
+		for _, one := range d.ImportValues {
+			names, _ := one.(map[string]string) // as Helm leaves them
+			above := yamlpos.Path(strings.TrimPrefix(names["parent"], "."))
+			if names != nil && len(above) < len(want) && slices.Equal(above, want[:len(above)]) {
+				return slices.Concat([]string{d.Name}, yamlpos.Path(names["child"]), want[len(above):])
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,223 @@
+package render
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/repofs"
+)
+
+// planner finds out what has to be rendered, with what. Charts may make Applications, which
+// name charts: it is asked again until there is nothing more.
+type planner struct {
+	Options
+	charts *charts
+	found  *manifest.Found
+	free   []*loaded
+	// files are the values files that were read, taken the charts that somebody names, and seen
+	// the other directories, all by their paths without links.
+	files       map[string]*values
+	taken, seen map[string]bool
+	planned     []*rendering
+	names       map[string]bool // of all that was planned
+	rounds      int
+	// stages are left to plan.
+	stages []func() error
+}
+
+func newPlanner(o Options, c *charts, found *manifest.Found) *planner {
+	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{}, seen: map[string]bool{}, names: map[string]bool{}}
+	p.stages = []func() error{
+		func() error {
+			p.load()
+			read := found.Objects
+			found.Objects = nil
+			p.take(read)
+			return nil
+		},
+		func() error { return p.bare(makesApplications) },
+		func() error { return p.bare(func(*loaded) bool { return true }) },
+	}
+	return p
+}
+
+// maxRounds bounds how often Applications make Applications.
+const maxRounds = 20
+
+// next are the renderings that are to be made now, nil if there are no more.
+func (p *planner) next() ([]*rendering, error) {
+	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
+		p.found.Problems = append(p.found.Problems, manifest.Remark{Place: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
+		p.planned = nil
+	}
+	for len(p.planned) == 0 && len(p.stages) > 0 {
+		stage := p.stages[0]
+		p.stages = p.stages[1:]
+		if err := stage(); err != nil {
+			return nil, err
+		}
+	}
+	out := p.planned
+	p.planned = nil
+	return out, nil
+}
+
+// load loads the charts that were found. A library, and a chart that another one has from beside
+// it, are rendered with those that use them.
+func (p *planner) load() {
+	for _, dir := range p.found.Charts {
+		l := p.charts.load(dir)
+		for _, beside := range l.used {
+			p.taken[p.charts.repo.RealPath(beside)] = true
+		}
+		if l.err != nil {
+			p.found.Problems = append(p.found.Problems, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
+		} else if l.chart.Metadata.Type != "library" {
+			p.free = append(p.free, l)
+		}
+	}
+}
+
+// makesApplications says whether a chart seems to have templates of Applications.
+func makesApplications(l *loaded) bool {
+	for _, f := range l.chart.Templates {
+		if bytes.Contains(f.Data, []byte("kind: Application")) {
+			return true
+		}
+	}
+	return false
+}
+
+// bare renders some of the charts that nobody names, with the values files of the command.
+func (p *planner) bare(which func(*loaded) bool) error {
+	p.free = slices.DeleteFunc(p.free, func(l *loaded) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
+	all, err := sets(p.charts.repo, p.Values)
+	if err != nil {
+		return err
+	}
+	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // and reported as that
+	if len(p.Values) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.Charts, broken) {
+		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
+	}
+	outside := func(file string) bool { return p.owner(file) == "" }
+	if len(p.free) > 1 && slices.ContainsFunc(all, func(s set) bool { return slices.ContainsFunc(s.matched, outside) }) {
+		return fmt.Errorf("values files with wildcards are for one chart, and there are %d, such as %s and %s: name the one that is meant", len(p.free), p.free[0].dir, p.free[1].dir)
+	}
+	for _, l := range p.free {
+		if !which(l) {
+			continue
+		}
+		p.taken[p.charts.repo.RealPath(l.dir)] = true
+		for _, s := range all {
+			if err := p.with(l, s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// forgotten notes the values files of charts that no rendering takes: somebody deploys with
+// them.
+func (p *planner) forgotten() {
+	for _, dir := range p.found.Charts {
+		l := p.charts.load(dir)
+		if l.err != nil || l.chart.Metadata.Type == "library" {
+			continue
+		}
+		var left []string
+		for _, f := range l.chart.Raw {
+			file := path.Join(dir, f.Name)
+			if other, _ := path.Match("values?*.yaml", f.Name); other && p.files[p.charts.repo.RealPath(file)] == nil {
+				left = append(left, f.Name)
+			}
+		}
+		if len(left) > 0 {
+			p.found.Unseen = append(p.found.Unseen, manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " + strings.Join(left, ", ") + ": name with --values what it is deployed with"})
+		}
+	}
+}
+
+// owner is the innermost chart that has a file, "" if none has.
+func (p *planner) owner(file string) string {
+	out := ""
+	for _, dir := range p.found.Charts {
+		if (dir == "." || strings.HasPrefix(file, dir+"/")) && len(dir) > len(out) {
+			out = dir
+		}
+	}
+	return out
+}
+
+// with renders a chart with a set of values files, unless it is for others.
+func (p *planner) with(l *loaded, s set) error {
+	r := &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir}
+	for _, file := range s.files {
+		if owner := p.owner(file); owner != "" && owner != l.dir {
+			continue
+		}
+		v, err := p.values(file)
+		if outside, ok := errors.AsType[*repofs.OutsideError](err); ok { // a wildcard found it
+			if problem := manifest.Unreadable(file, outside); !slices.Contains(p.found.Problems, problem) {
+				p.found.Problems = append(p.found.Problems, problem)
+			}
+			return nil
+		} else if err != nil {
+			return err
+		}
+		r.values = append(r.values, v)
+		if slices.Contains(s.matched, file) {
+			r.file, r.with, r.name = file, file, l.dir+" with "+file
+		}
+	}
+	if len(s.matched) > 0 && r.with == "" {
+		return nil
+	}
+	r.release = cmp.Or(s.names["release"], s.name(), p.Release, l.chart.Name())
+	r.namespace = cmp.Or(s.names["namespace"], p.Namespace)
+	p.add(r)
+	return nil
+}
+
+// add plans a rendering, unless there is one of its name: an Application may make itself.
+func (p *planner) add(r *rendering) {
+	if p.names[r.name] {
+		return
+	}
+	p.names[r.name] = true
+	for _, v := range r.values {
+		v.from.readers++
+	}
+	p.charts.count(r.chart.chart)
+	p.planned = append(p.planned, r)
+}
+
+// values reads a values file, once.
+func (p *planner) values(name string) (*values, error) {
+	real := p.charts.repo.RealPath(name)
+	if there := p.files[real]; there != nil {
+		return there, nil
+	}
+	text, err := p.charts.repo.ReadFile(name, maxValuesSize)
+	if err != nil {
+		return nil, fmt.Errorf("values file %s: %w", name, err)
+	}
+	v, err := readValues(&file{name: name}, text, 1)
+	if err != nil {
+		return nil, fmt.Errorf("values file %s", oneLine(err))
+	}
+	p.files[real] = v
+	return v, nil
+}
+
+// explained says whether a problem is that a values file holds no object.
+func (p *planner) explained(problem manifest.Remark) bool {
+	file, _, _ := strings.Cut(problem.Place, ":")
+	return p.files[p.charts.repo.RealPath(file)] != nil
+}

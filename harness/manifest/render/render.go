@@ -1,0 +1,220 @@
+// Package render turns what people keep in a repository into the objects that a cluster gets:
+// manifests, Helm charts with their values files, and the Applications of Argo CD that name
+// both. Of each field of an object it says which file and line decides it.
+//
+// Nothing is fetched, files are read through package repofs, and templates run in a sandbox. What
+// cannot be rendered is a problem of the fleet, with its place, and ends nothing else.
+package render
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/sandbox"
+)
+
+// Options say how charts are rendered that no Application names.
+type Options struct {
+	// Dir is where relative paths start, "" for the working directory. Places name files as
+	// they are seen from there.
+	Dir string
+	// Values are values files in the order in which Helm takes them. One with wildcards makes a
+	// rendering of each file that fits: * stands for a name, ** for any directories, {name} for
+	// a name that other patterns have too. Files for which they stand for the same are rendered
+	// together, on top of the files without wildcards before them: "base.yaml",
+	// "services/*/values.yaml" and "services/*/prod.yaml" make one rendering for each service.
+	// {release} and {namespace} are also the release's. A file within a chart is for that chart.
+	Values []string
+	// Release names the releases to which no wildcard gives a name, "" for the chart's name.
+	Release string
+	// Namespace is that of objects that name none, "" for the one that their file names, or default.
+	Namespace string
+	// AllowDirs are directories outside the repository that links and dependencies may lead to.
+	AllowDirs []string
+	// Timeout is the CPU time that rendering one release may take. Zero selects a limit by the
+	// size of the chart.
+	Timeout time.Duration
+}
+
+// Source is a fleet that knows where it comes from.
+type Source struct {
+	Fleet *manifest.Fleet
+
+	charts  *charts
+	origins map[*unstructured.Unstructured]origin
+
+	mu     sync.Mutex
+	traces []*trace // the last ones
+}
+
+// origin is which object it is of those that a template gives.
+type origin struct {
+	*rendering
+	template string
+	item     int
+}
+
+// Read reads files and directories, or standard input for "-", and renders the charts in them.
+// The error is for invalid arguments, and for paths without a workload. The caller must close the
+// source, or cancel ctx, to end its child processes.
+func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
+	repo, err := repofs.New(o.Dir, o.AllowDirs...)
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range paths {
+		repo.TrustRepository(path)
+	}
+	for _, pattern := range o.Values {
+		// A directory of the repository that a pattern searches may itself be a link.
+		if p := compile(pattern); len(p.groups) == 0 || !repo.Contains(p.fixedPart()) {
+			repo.Trust(p.fixedPart())
+		}
+	}
+	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
+	s := &Source{charts: newCharts(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]origin{}}
+	if s.Fleet, err = s.read(ctx, paths, o); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Close ends the child processes and releases the repository.
+func (s *Source) Close() {
+	s.charts.helm.Close()
+	s.charts.repo.Close()
+}
+
+// Text returns the content of a file that objects or values came from. It is empty for input that
+// cannot be read twice, such as a pipe.
+func (s *Source) Text(file string) string {
+	text, _ := s.charts.repo.ReadFile(file, manifest.MaxFileSize)
+	return string(text)
+}
+
+func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest.Fleet, error) {
+	found, err := manifest.Collect(s.charts.repo, paths...)
+	if err != nil {
+		return nil, err
+	}
+	if o.Namespace == "" {
+		o.Namespace = "default"
+		found.ShareNamespaces()
+	}
+	p := newPlanner(o, s.charts, found)
+	for {
+		planned, err := p.next()
+		if err != nil {
+			return nil, err
+		}
+		if planned == nil {
+			break
+		}
+		made, err := s.render(ctx, planned, found)
+		if err != nil {
+			return nil, err
+		}
+		p.take(made)
+	}
+	p.forgotten()
+	found.Problems = append(slices.DeleteFunc(found.Problems, p.explained), s.charts.problems...)
+	f, err := found.Fleet(o.Namespace)
+	if err != nil && len(p.names) > 0 {
+		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
+	}
+	return f, err
+}
+
+// render gives what charts make, in the order of the renderings.
+func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.Found) ([]manifest.Object, error) {
+	made := make([][]output, len(all))
+	errs := make([]error, len(all))
+	next := make(chan int)
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := range next {
+				made[i], errs[i] = all[i].objects()
+			}
+		})
+	}
+	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
+		next <- i
+	}
+	close(next)
+	workers.Wait()
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	var out []manifest.Object
+	var failed problems
+	for i, r := range all {
+		failed.add(r, errs[i])
+		for _, one := range made[i] {
+			failed.add(r, one.err)
+			for item, o := range one.objects {
+				o.File, o.Line, o.Rendering = r.file, r.line, r.name
+				if o.GetNamespace() == "" {
+					o.SetNamespace(r.namespace)
+				}
+				out = append(out, o)
+				s.origins[o.Unstructured] = origin{r, one.template, item}
+			}
+		}
+	}
+	found.Problems = append(found.Problems, failed.remarks()...)
+	return out, nil
+}
+
+// problems are what went wrong with renderings: many have one cause.
+type problems struct {
+	order []manifest.Remark
+	with  map[manifest.Remark][]string
+}
+
+func (p *problems) add(r *rendering, err error) {
+	if err == nil {
+		return
+	}
+	remark := manifest.Remark{Place: path.Join(r.chart.dir, chartFile), Text: oneLine(err)}
+	if failed, ok := errors.AsType[*templateError](err); ok {
+		remark.Place, remark.Text = failed.place, failed.text
+	}
+	if p.with == nil {
+		p.with = map[manifest.Remark][]string{}
+	}
+	if p.with[remark] == nil {
+		p.order = append(p.order, remark)
+	}
+	p.with[remark] = append(p.with[remark], r.with)
+}
+
+func (p *problems) remarks() []manifest.Remark {
+	var out []manifest.Remark
+	for _, remark := range p.order {
+		with := p.with[remark]
+		text := "cannot be rendered"
+		if with[0] != "" {
+			text += " with " + with[0]
+		}
+		if len(with) > 1 {
+			text += fmt.Sprintf(" and %d more", len(with)-1)
+		}
+		out = append(out, manifest.Remark{Place: remark.Place, Text: text + ": " + remark.Text})
+	}
+	return out
+}
+
+func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

@@ -1,0 +1,157 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// rendering is one release of a chart.
+type rendering struct {
+	// name tells it apart, with is the file that does so if there is one, and file and line are
+	// its place.
+	name, with, file string
+	line             int
+
+	charts             *charts
+	chart              *loaded
+	values             []*values
+	release, namespace string
+}
+
+// output is what a template gives.
+type output struct {
+	template string
+	objects  []manifest.Object
+	err      error
+}
+
+// templateError is one with its place.
+type templateError struct{ place, text string }
+
+func (e *templateError) Error() string { return e.place + ": " + e.text }
+
+// able is a cluster of today that has the kinds which Rollouts need: charts leave out what a
+// cluster does not have.
+var able = &common.Capabilities{
+	KubeVersion: common.KubeVersion{Version: "v1.34.0", Major: "1", Minor: "34"},
+	HelmVersion: common.DefaultCapabilities.HelmVersion,
+	APIVersions: slices.Concat(common.DefaultVersionSet, common.VersionSet{
+		"argoproj.io/v1alpha1", "argoproj.io/v1alpha1/Rollout", "argoproj.io/v1alpha1/AnalysisTemplate", "argoproj.io/v1alpha1/ClusterAnalysisTemplate",
+		"networking.istio.io/v1", "networking.istio.io/v1/VirtualService", "networking.istio.io/v1/DestinationRule",
+		"networking.istio.io/v1beta1", "networking.istio.io/v1beta1/VirtualService", "networking.istio.io/v1beta1/DestinationRule",
+		"networking.istio.io/v1alpha3", "networking.istio.io/v1alpha3/VirtualService", "networking.istio.io/v1alpha3/DestinationRule",
+		"autoscaling/v2/HorizontalPodAutoscaler", "policy/v1/PodDisruptionBudget", "networking.k8s.io/v1/Ingress",
+		"keda.sh/v1alpha1", "keda.sh/v1alpha1/ScaledObject", "monitoring.coreos.com/v1", "monitoring.coreos.com/v1/ServiceMonitor",
+	}),
+}
+
+// prepare returns the chart as Helm changes it for these values, and the values that templates
+// see. It is not limited, so call it only after the sandbox has done the same.
+func (r *rendering) prepare() (*chart.Chart, common.Values, error) {
+	c := copied(r.chart.chart)
+	config, err := merged(r.values)
+	if err != nil {
+		return c, nil, err
+	}
+	top, err := prepare(c, config, r.release, r.namespace)
+	values, _ := top["Values"].(common.Values)
+	return c, values, err
+}
+
+// run renders a chart in the sandbox. If prepared is set, the chart and the values come from
+// prepare.
+func (r *rendering) run(c *chart.Chart, values map[string]any, prepared bool) (map[string]string, error) {
+	if err := r.chart.usage.err(); err != nil {
+		return nil, err
+	}
+	timeout := cmp.Or(r.charts.timeout, defaultTimeout(r.chart.chart))
+	job := helmJob{Release: &release{Name: r.release, Namespace: r.namespace, Chart: treeOf(c), Values: values, Prepared: prepared}}
+	files, cpu, err := r.charts.helm.Call(job, timeout)
+	return files, r.chart.usage.addCall(cpu, timeout, err)
+}
+
+// objects are what a cluster gets of the release, by template.
+func (r *rendering) objects() ([]output, error) {
+	config, err := merged(r.values)
+	if err != nil {
+		return nil, err
+	}
+	files, err := r.run(r.chart.chart, config, false)
+	if err != nil {
+		return nil, r.failed(err)
+	}
+	var out []output
+	var objects []manifest.Object
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if text := files[name]; !strings.HasSuffix(name, "NOTES.txt") && strings.TrimSpace(text) != "" {
+			out = append(out, r.output(name, text))
+			objects = append(objects, out[len(out)-1].objects...)
+		}
+	}
+	r.chart.usage.addOutput(outputSize(files), len(objects), slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Application") }))
+	return out, nil
+}
+
+func (r *rendering) output(name, text string) output {
+	found := manifest.Parse(name, []byte(text+"\n")) // a file may lack its last line's end
+	out := output{template: name}
+	for _, o := range found.Objects {
+		out.objects = append(out.objects, o.WithoutSource())
+	}
+	if len(found.Problems) > 0 {
+		first := found.Problems[0]
+		out.err = &templateError{r.templateFile(name), fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
+	}
+	return out
+}
+
+// located finds the template and line in an error of Helm's engine.
+var located = regexp.MustCompile(`\(?([\w./-]+/(?:templates|charts)/[\w./-]+):(\d+)(?::\d+)?\)?:?`)
+
+// failed names the template as people know it.
+func (r *rendering) failed(err error) error {
+	text := oneLine(err)
+	if at := located.FindStringSubmatchIndex(text); at != nil {
+		place := r.templateFile(text[at[2]:at[3]]) + ":" + text[at[4]:at[5]]
+		return &templateError{place, strings.TrimSpace(text[at[1]:])}
+	}
+	return fmt.Errorf("%s", text)
+}
+
+// templateFile returns the file of a template that the sandbox has named.
+func (r *rendering) templateFile(template string) string {
+	c, _, _ := r.prepare() // applies the aliases of subcharts; the caller has an error already
+	return r.source(c, template).name
+}
+
+// source is the file of a template, which Helm names by its chart: "web/charts/db/templates/x.yaml".
+func (r *rendering) source(c *chart.Chart, template string) *file {
+	if f := find(c, template); f != nil {
+		return r.charts.files[f]
+	}
+	return &file{name: path.Join(r.chart.dir, template)}
+}
+
+func find(c *chart.Chart, template string) *common.File {
+	for _, f := range c.Templates {
+		if path.Join(c.ChartFullPath(), f.Name) == template {
+			return f
+		}
+	}
+	for _, sub := range c.Dependencies() {
+		if f := find(sub, template); f != nil {
+			return f
+		}
+	}
+	return nil
+}

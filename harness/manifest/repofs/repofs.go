@@ -1,0 +1,238 @@
+// Package repofs reads users' repositories without leaving them.
+//
+// A repository may come from a pull request, so its symbolic links and relative paths are not
+// trusted. An FS reads only the paths that the user named, the repositories that contain them and
+// the directories that the user allowed. It never reads Git's own directory, which can hold
+// credentials.
+package repofs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"reckon.dev/reckon/harness/util/bounded"
+)
+
+// AllowVariable is the environment variable that lists further readable directories, separated
+// as in PATH.
+const AllowVariable = "RECKON_ALLOW_DIRS"
+
+// gitDir is a directory in a clone, and a file in a linked worktree or a submodule.
+const gitDir = ".git"
+
+// FS is a confined view of the file system. Names are absolute or relative to its base directory.
+// Reads may run concurrently once all paths have been trusted.
+type FS struct {
+	base  string // absolute, without symbolic links
+	roots []*os.Root
+	named map[string]bool // the absolute paths of single files that the user named
+}
+
+// New returns an FS that can read the allowed directories and those in AllowVariable. Relative
+// names start at base; an empty base is the working directory. The caller must close the FS.
+func New(base string, allowed ...string) (*FS, error) {
+	abs, err := absolute(base)
+	if err != nil {
+		return nil, err
+	}
+	f := &FS{base: abs, named: map[string]bool{}}
+	for _, dir := range slices.Concat(allowed, filepath.SplitList(os.Getenv(AllowVariable))) {
+		if dir == "" { // as an unset shell variable leaves it
+			continue
+		}
+		if abs, err = absolute(dir); err == nil {
+			err = f.addRoot(abs)
+		}
+		if err != nil {
+			f.Close()
+			return nil, fmt.Errorf("allowed directory %s: %w", dir, Cause(err))
+		}
+	}
+	return f, nil
+}
+
+// SetBase changes the directory that relative names start at.
+func (f *FS) SetBase(dir string) { f.base = f.RealPath(dir) }
+
+// Close releases the open directories.
+func (f *FS) Close() {
+	for _, root := range f.roots {
+		_ = root.Close() // only read from
+	}
+}
+
+// Trust makes a file or directory readable that the user named. If the path does not exist,
+// reading it reports that.
+func (f *FS) Trust(name string) {
+	if f.addRoot(f.RealPath(name)) != nil {
+		f.named[f.Path(name)] = true
+	}
+}
+
+// TrustRepository makes a path that the user named readable, and the repository that contains it.
+//
+// Outside a Git repository the base directory counts as the repository, except for a directory
+// that lies elsewhere. The root and home directories never count.
+func (f *FS) TrustRepository(name string) {
+	defer f.Trust(name) // last, because the repository usually covers it
+	if top, ok := f.GitTop(name); ok {
+		f.Trust(top)
+		return
+	}
+	info, err := os.Stat(f.Path(name))
+	if _, inside := below(f.base, f.RealPath(name)); !inside && err == nil && info.IsDir() {
+		return
+	}
+	home := cmp.Or(os.Getenv("HOME"), "/")
+	if top, ok := f.GitTop("."); ok {
+		f.Trust(top)
+	} else if f.base != filepath.Dir(f.base) && f.base != f.RealPath(home) {
+		f.Trust(".")
+	}
+}
+
+// Contains reports whether name itself lies in a readable directory, wherever it may lead.
+func (f *FS) Contains(name string) bool {
+	return slices.ContainsFunc(f.roots, func(root *os.Root) bool {
+		_, inside := below(root.Name(), f.Path(name))
+		return inside
+	})
+}
+
+// GitTop returns the top directory of the Git working tree that contains name.
+func (f *FS) GitTop(name string) (dir string, ok bool) {
+	for dir = f.Path(name); ; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, gitDir)); err == nil {
+			return dir, true
+		}
+		if dir == filepath.Dir(dir) {
+			return "", false
+		}
+	}
+}
+
+// addRoot makes the directory at a real path readable.
+func (f *FS) addRoot(real string) error {
+	// Opening a named pipe would block.
+	if info, err := os.Stat(real); err != nil {
+		return err
+	} else if !info.IsDir() {
+		return syscall.ENOTDIR
+	}
+	if _, _, err := f.locate(real); err == nil {
+		return nil
+	}
+	root, err := os.OpenRoot(real)
+	if err == nil {
+		f.roots = append(f.roots, root)
+	}
+	return err
+}
+
+// locate returns the root that contains the target of name, and the target's path in it. Reading
+// through the root keeps a link from escaping even if it changes after it was resolved.
+func (f *FS) locate(name string) (*os.Root, string, error) {
+	real, unresolved := resolve(f.Path(name))
+	refused := &OutsideError{}
+	for _, root := range f.roots {
+		rel, inside := below(root.Name(), real)
+		switch {
+		case !inside:
+		case slices.ContainsFunc(strings.Split(rel, string(filepath.Separator)), isGitDir):
+			refused.inGitDir = true
+		default:
+			// A path that was resolved only in part may still hold a link into .git.
+			return root, rel, Cause(unresolved)
+		}
+	}
+	info, err := os.Stat(real)
+	refused.IsFile = err == nil && info.Mode().IsRegular()
+	return nil, "", refused
+}
+
+// isGitDir ignores case, as the file systems of macOS do.
+func isGitDir(name string) bool { return strings.EqualFold(name, gitDir) }
+
+// OutsideError is the error for a name that leads to something the FS must not read. It does not
+// reveal the target.
+type OutsideError struct {
+	// IsFile reports that the target is a regular file, and so no directory of manifests.
+	IsFile   bool
+	inGitDir bool
+}
+
+func (e *OutsideError) Error() string {
+	if e.inGitDir {
+		return "leads into .git, which Reckon never reads"
+	}
+	return "leads out of the repository; if you trust the target, allow its directory with check --allow-dir or " + AllowVariable
+}
+
+// IsOutside reports whether err is an OutsideError.
+func IsOutside(err error) bool {
+	_, ok := errors.AsType[*OutsideError](err)
+	return ok
+}
+
+// Stat describes what name leads to. Like all errors of an FS, its error does not repeat the name.
+func (f *FS) Stat(name string) (fs.FileInfo, error) {
+	if path := f.Path(name); f.named[path] {
+		info, err := os.Stat(path)
+		return info, Cause(err)
+	}
+	root, rel, err := f.locate(name)
+	if err != nil {
+		return nil, err
+	}
+	info, err := root.Stat(rel)
+	return info, Cause(err)
+}
+
+// ReadDir lists a directory, sorted by name and without Git's own entry.
+func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
+	root, rel, err := f.locate(name)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := root.OpenFile(rel, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, Cause(err)
+	}
+	defer dir.Close()
+	entries, err := dir.ReadDir(-1)
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return isGitDir(e.Name()) })
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	return entries, Cause(err)
+}
+
+// ErrNotRegular is the error for a pipe, a device or a directory in place of a file.
+var ErrNotRegular = errors.New("is no regular file")
+
+// ReadFile returns the content of a regular file of at most limit bytes.
+func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
+	path, open := f.Path(name), os.OpenFile
+	if !f.named[path] {
+		root, rel, err := f.locate(name)
+		if err != nil {
+			return nil, err
+		}
+		path, open = rel, root.OpenFile
+	}
+	file, err := open(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // does not wait for a pipe's writer
+	if err != nil {
+		return nil, Cause(err)
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return nil, ErrNotRegular
+	}
+	content, err := bounded.ReadAll(file, "the file", limit)
+	return content, Cause(err)
+}

@@ -1,0 +1,132 @@
+package manifest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// Flaw says why no API server or no controller takes a Rollout for one, "" if they may:
+// it is not rendered yet, a field has another type, or it is what the controller calls an
+// InvalidSpec.
+func Flaw(ro Object) string {
+	if unrendered(ro.Object) {
+		return "it is a Helm template: render it first"
+	}
+	if wrong := validation.IsDNS1123Subdomain(ro.GetName()); len(wrong) > 0 {
+		return fmt.Sprintf("it is not valid: its name is %q: %s", ro.GetName(), wrong[0])
+	}
+	var typed v1alpha1.Rollout
+	if err := Typed(ro.Object, &typed); err != nil {
+		return "it is not valid: " + err.Error()
+	}
+	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil {
+		return "it has neither spec.selector nor spec.workloadRef, as a patch of Kustomize: render it first"
+	}
+	if text := invalid(&typed.Spec); text != "" {
+		return "it is not valid: " + text
+	}
+	return ""
+}
+
+// Typed converts an object. The error names the field that has another type than the API's,
+// which that of a conversion does not.
+func Typed(object map[string]any, into any) error {
+	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
+	if err == nil {
+		return nil
+	}
+	raw, _ := json.Marshal(object) // was read from YAML
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(raw, into)); ok {
+		return fmt.Errorf("%s is a %s, expected %s", wrong.Field, wrong.Value, wrong.Type)
+	}
+	return err
+}
+
+// unrendered says whether a text in a value is one that Helm should have replaced.
+func unrendered(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return strings.Contains(v, "{{") && helm.MatchString(v)
+	case []any:
+		return slices.ContainsFunc(v, unrendered)
+	case map[string]any:
+		for _, item := range v {
+			if unrendered(item) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// invalid is the first of the rules that a spec breaks, of those that people break
+// (pkg/apis/rollouts/validation/validation.go:98, v1.8.3).
+func invalid(spec *v1alpha1.RolloutSpec) string {
+	canary, blueGreen := spec.Strategy.Canary, spec.Strategy.BlueGreen
+	switch {
+	case canary == nil && blueGreen == nil:
+		return "spec.strategy has neither canary nor blueGreen"
+	case canary != nil && blueGreen != nil:
+		return "spec.strategy has both canary and blueGreen"
+	case spec.Replicas != nil && *spec.Replicas < 0:
+		return "spec.replicas is negative"
+	case blueGreen != nil && blueGreen.ActiveService == blueGreen.PreviewService:
+		return "spec.strategy.blueGreen has the same Service, or none, as activeService and previewService"
+	}
+	if canary != nil {
+		if text := invalidCanary(canary); text != "" {
+			return "spec.strategy.canary" + text
+		}
+	}
+	if spec.WorkloadRef != nil {
+		return ""
+	}
+	selector, err := metav1.LabelSelectorAsSelector(spec.Selector)
+	switch {
+	case err != nil:
+		return fmt.Sprintf("spec.selector: %v", err)
+	case selector.Empty():
+		return "spec.selector is empty"
+	case !selector.Matches(labels.Set(spec.Template.Labels)):
+		return "spec.selector does not match the labels of spec.template"
+	case len(spec.Template.Spec.Containers) == 0:
+		return "spec.template has no containers"
+	}
+	return ""
+}
+
+// StepKinds are the fields of a canary step, as a message lists them.
+const StepKinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
+
+func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
+	switch {
+	case canary.CanaryService != "" && canary.CanaryService == canary.StableService:
+		return " has the same Service as canaryService and stableService"
+	case canary.TrafficRouting == nil && canary.ScaleDownDelaySeconds != nil:
+		return ".scaleDownDelaySeconds needs trafficRouting"
+	case canary.TrafficRouting == nil && canary.DynamicStableScale:
+		return ".dynamicStableScale needs trafficRouting"
+	}
+	most := int32(100)
+	if canary.TrafficRouting != nil && canary.TrafficRouting.MaxTrafficWeight != nil {
+		most = *canary.TrafficRouting.MaxTrafficWeight
+	}
+	for i, step := range canary.Steps {
+		if step == (v1alpha1.CanaryStep{}) { // the API server drops a field that is misspelt
+			return fmt.Sprintf(".steps[%d] has none of %s", i, StepKinds)
+		}
+		if w := step.SetWeight; w != nil && (*w < 0 || *w > most) {
+			return fmt.Sprintf(".steps[%d].setWeight is %d, expected 0 to %d", i, *w, most)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,95 @@
+package manifest
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// Workloads are what Kubernetes' own controllers look after, and what that needs.
+type Workloads struct {
+	// Objects are in the order in which they are made.
+	Objects []Object
+	// Keda are its autoscalers, which are left out.
+	Keda []Object
+	// LeftOut are objects that somebody else makes or that simulated pods do without,
+	// Problems what could not be read.
+	LeftOut, Problems []Remark
+	// Digest identifies the objects, with their places.
+	Digest string
+}
+
+// own are the kinds of Workloads with their API groups, in the order in which they are made.
+var own = []struct{ kind, group string }{
+	{"Namespace", ""}, {"PriorityClass", "scheduling.k8s.io"}, {"ServiceAccount", ""}, {"Service", ""}, {"PodDisruptionBudget", "policy"},
+	{"Deployment", "apps"}, {"ReplicaSet", "apps"}, {"StatefulSet", "apps"}, {"DaemonSet", "apps"}, {"Job", "batch"}, {"CronJob", "batch"},
+	{"HorizontalPodAutoscaler", "autoscaling"},
+}
+
+// ReadWorkloads reads as Read does. The error is for a path that cannot be read or has
+// nothing that makes pods.
+func ReadWorkloads(path, namespace string) (*Workloads, error) {
+	found, err := find(path, namespace)
+	if err != nil {
+		return nil, err
+	}
+	out := workloadsOf(found.Objects, namespace)
+	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
+		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s", (&Fleet{Problems: out.Problems}).first())
+	}
+	return out, nil
+}
+
+func makesPods(o Object) bool {
+	group := o.GroupVersionKind().Group
+	return group == "apps" || group == "batch"
+}
+
+// WorkloadsOf are objects that were made and not read.
+func WorkloadsOf(objects []*unstructured.Unstructured, namespace string) *Workloads {
+	all := make([]Object, len(objects))
+	for i, o := range objects {
+		all[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
+	}
+	return workloadsOf(all, namespace)
+}
+
+func workloadsOf(all []Object, namespace string) *Workloads {
+	out := &Workloads{}
+	seen := map[string]Object{}
+	place := func(o Object) int {
+		return slices.IndexFunc(own, func(k struct{ kind, group string }) bool {
+			return k.kind == o.GetKind() && k.group == o.GroupVersionKind().Group
+		})
+	}
+	for _, o := range all {
+		if o.GetKind() == "ScaledObject" {
+			out.Keda = append(out.Keda, o)
+		}
+		made := len(o.GetOwnerReferences()) > 0
+		why := ""
+		switch {
+		case made:
+			why = "its owner makes it"
+		case place(o) < 0:
+			why = "not needed, pods are simulated"
+		case o.GetKind() == "HorizontalPodAutoscaler" && scales(o) == "Rollout":
+			why = "it scales a Rollout"
+		}
+		if why != "" {
+			out.LeftOut = append(out.LeftOut, Remark{o.Place(), o.String() + ": " + why})
+			continue
+		}
+		settle(&o, namespace)
+		if first, twice := seen[o.String()]; twice {
+			out.Problems = append(out.Problems, Remark{o.Place(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Place(), notLoaded)})
+			continue
+		}
+		seen[o.String()] = o
+		out.Objects = append(out.Objects, o)
+	}
+	slices.SortStableFunc(out.Objects, func(a, b Object) int { return place(a) - place(b) })
+	out.Digest = digest(out.Objects)
+	return out
+}

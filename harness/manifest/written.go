@@ -1,0 +1,155 @@
+package manifest
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"sync"
+
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// source is a document with one object or, as a list, with several.
+type source struct {
+	document
+	objects int
+
+	once sync.Once
+	// items are the texts of the objects, if they can be told apart without reading all of it.
+	items []document
+}
+
+// written is where an object stands: which one it is of its document.
+type written struct {
+	*source
+	item int
+}
+
+// Find says on which line a field of the object stands, or else the nearest one around it.
+func (o Object) Find(path ...string) yamlpos.Place { return o.Finder()(path...) }
+
+// Finder is Find for several fields: it reads the text once.
+func (o Object) Finder() func(path ...string) yamlpos.Place {
+	if o.written == nil {
+		return func(...string) yamlpos.Place { return yamlpos.Place{Line: o.Line} }
+	}
+	parsed, above := o.written.parse()
+	return func(path ...string) yamlpos.Place {
+		found := parsed.Find(slices.Concat(above, path)...)
+		found.Depth = max(0, found.Depth-len(above))
+		return found
+	}
+}
+
+// parse returns the object's text, and the object's path in it.
+func (w *written) parse() (parsed *yamlpos.Text, above []string) {
+	text, item := w.text()
+	parsed, _ = yamlpos.Parse(text.text, text.line) // it was read before
+	above = []string{"items", strconv.Itoa(item)}
+	for len(above) > 0 && parsed.Find(above...).Depth < len(above) {
+		above = above[1:]
+	}
+	return parsed, above
+}
+
+// text is the least that has the object, and which one it is there.
+func (w *written) text() (document, int) {
+	w.once.Do(func() {
+		if w.objects > 1 {
+			w.items = w.split()
+		}
+	})
+	if len(w.items) == w.objects {
+		return w.items[w.item], 0
+	}
+	return w.document, w.item
+}
+
+// split tells the objects of a list apart: a tree of all takes a hundred times its text.
+func (d document) split() []document {
+	if d.text[0] != '{' && d.text[0] != '[' {
+		_, items := d.pieces()
+		return items
+	}
+	s := splitter{Decoder: json.NewDecoder(bytes.NewReader(d.text)), all: d.text, rest: d}
+	var out []document
+	for s.more() {
+		out = append(out, s.values()...)
+	}
+	if s.failed {
+		return nil
+	}
+	return out
+}
+
+// splitter finds the objects in a JSON text.
+type splitter struct {
+	*json.Decoder
+	all []byte
+	// failed: it is YAML that looks like JSON.
+	failed bool
+	// rest is what follows the last value that was looked at.
+	rest document
+}
+
+// values are the objects of the next value: those of a list, or itself.
+func (s *splitter) values() []document {
+	whole := s.next()
+	if token := s.token(); token == json.Delim('[') {
+		return s.list()
+	}
+	var items []document
+	for s.more() {
+		if name := s.token(); name == "items" && bytes.HasPrefix(s.next().text, []byte("[")) {
+			s.token()
+			items = s.list()
+			continue
+		}
+		s.skip()
+	}
+	s.token()
+	if items != nil {
+		return items
+	}
+	return []document{s.ended(whole)}
+}
+
+// list are the items of a list that has begun.
+func (s *splitter) list() []document {
+	items := []document{}
+	for s.more() {
+		item := s.next()
+		s.skip()
+		items = append(items, s.ended(item))
+	}
+	s.token()
+	return items
+}
+
+func (s *splitter) more() bool { return !s.failed && s.More() }
+
+func (s *splitter) token() json.Token {
+	token, err := s.Token()
+	s.failed = s.failed || err != nil
+	return token
+}
+
+func (s *splitter) skip() {
+	var value json.RawMessage
+	s.failed = s.Decode(&value) != nil || s.failed
+}
+
+// next is the text from the next value on.
+func (s *splitter) next() document {
+	text := bytes.TrimLeft(s.all[s.InputOffset():], " \t\r\n,:")
+	s.rest.line += bytes.Count(s.rest.text[:len(s.rest.text)-len(text)], []byte("\n"))
+	s.rest.text = text
+	return s.rest
+}
+
+// ended is a text that was begun, up to here.
+func (s *splitter) ended(d document) document {
+	d.text = d.text[:len(d.text)-len(s.all)+int(s.InputOffset())]
+	return d
+}

@@ -1,0 +1,87 @@
+package hpa
+
+import (
+	"maps"
+	"slices"
+
+	"reckon.dev/reckon/harness/model/k8sversion"
+	"reckon.dev/reckon/harness/model/sourceref"
+)
+
+// A Rule names one place in the controller, whatever its line at a tag.
+type Rule string
+
+// The rules.
+const (
+	RuleBase       Rule = "base"       // the size in spec, not that in status, is where a sync starts
+	RuleActive     Rule = "active"     // a size could be computed from the metric
+	RuleIgnored    Rule = "ignored"    // pods that are being deleted do not count
+	RuleReady      Rule = "ready"      // for memory a pod counts whether or not it is ready
+	RuleTolerance  Rule = "tolerance"  // a ratio near 1 changes nothing
+	RuleMultiple   Rule = "multiple"   // else the size is a multiple of the pods that exist
+	RuleMissing    Rule = "missing"    // pods without a reading are taken to be at the target
+	RuleDirection  Rule = "direction"  // with assumed readings, the direction must not change
+	RuleStabilized Rule = "stabilized" // the highest proposal of five minutes
+	RuleBounds     Rule = "bounds"     // maxReplicas, and not more than twice the size
+	RuleStatus     Rule = "status"     // the status is written when it differs
+	RulePeriod     Rule = "period"     // each sync asks for the next one, a period later
+	RuleStatusSize Rule = "statusSize" // an average of something external starts from the size in status
+	RuleExternal   Rule = "external"   // outside the tolerance it is what the whole needs, whatever pods there are
+	RuleHighest    Rule = "highest"    // of several metrics the one that wants the most
+)
+
+const (
+	calculatorGo = "pkg/controller/podautoscaler/replica_calculator.go"
+	horizontalGo = "pkg/controller/podautoscaler/horizontal.go"
+)
+
+// tags are the releases at which lines were read, and begins the first releases of those after
+// the oldest.
+var (
+	tags   = []string{"v1.32.3", "v1.33.4", "v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2"}
+	begins = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
+)
+
+// places have one line for each tag.
+var places = map[Rule]sourceref.Place{
+	RuleBase:       sourceref.PlaceOf(horizontalGo, "", 307, 310, 311, 321, 321, 386),
+	RuleActive:     sourceref.PlaceOf(horizontalGo, "", 344, 347, 348, 358, 358, 423),
+	RuleIgnored:    sourceref.PlaceOf(calculatorGo, "", 383, 395, 414, 427, 427, 427),
+	RuleReady:      sourceref.PlaceOf(calculatorGo, "", 419, 431, 450, 463, 463, 463),
+	RuleTolerance:  sourceref.PlaceOf(calculatorGo, "", 204, 216, 219, 219, 219, 219),
+	RuleMultiple:   sourceref.PlaceOf(calculatorGo, "", 208, 220, 223, 223, 223, 223),
+	RuleMissing:    sourceref.PlaceOf(calculatorGo, "", 213, 225, 228, 228, 228, 228),
+	RuleDirection:  sourceref.PlaceOf(calculatorGo, "", 242, 254, 257, 257, 257, 257),
+	RuleStabilized: sourceref.PlaceOf(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
+	RuleBounds:     sourceref.PlaceOf(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
+	RuleStatus:     sourceref.PlaceOf(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
+	RulePeriod:     sourceref.PlaceOf(horizontalGo, "", 287, 290, 291, 301, 301, 366),
+	RuleStatusSize: sourceref.PlaceOf(calculatorGo, "", 368, 380, 388, 401, 401, 401),
+	RuleExternal:   sourceref.PlaceOf(calculatorGo, "", 372, 384, 392, 405, 405, 405),
+	RuleHighest:    sourceref.PlaceOf(horizontalGo, "", 326, 329, 330, 340, 340, 405),
+}
+
+// AllRules lists the rules.
+func AllRules() []Rule { return slices.Sorted(maps.Keys(places)) }
+
+// Rules are those of one release.
+type Rules struct{ at int }
+
+// RulesFor returns the rules of a release such as "v1.37.2". What nobody read, or is not a
+// release, gets the nearest with known false.
+func RulesFor(version string) (rules Rules, known bool) {
+	at, known := k8sversion.Find(version, begins...)
+	return Rules{at}, known
+}
+
+// Tag is the release at which the rules were read.
+func (r Rules) Tag() string { return tags[r.at] }
+
+// Basis is where a rule is written; empty for an unknown rule.
+func (r Rules) Basis(rule Rule) string {
+	p, ok := places[rule]
+	if !ok {
+		return ""
+	}
+	return p.At(r.at, r.Tag()).String()
+}

@@ -1,0 +1,95 @@
+package connmodel
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestAttemptsTakeTheirTime: what a machine takes for an attempt comes before an admission
+// and before the back-off after a refusal, and a connection's age runs from its acceptance.
+func TestAttemptsTakeTheirTime(t *testing.T) {
+	arrive := Plan{
+		Replicas: 1, Lifetime: Lifetime{10 * time.Second, ClosesOnGoAway}, Start: Equilibrium, Events: Arrive(100, 0, 0),
+		Attempts: []Attempt{{At: 0, Accepted: time.Second, Answer: 2 * time.Second, Refusal: 2 * time.Second}},
+	}
+	leave := arrive
+	leave.Replicas, leave.Lifetime = 2, Lifetime{}
+	leave.Events = append(Arrive(100, 0, 0), Leave(time.Second, Cut(), 0)...)
+	limited := leave
+	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, Arrive(100, 0, 0)
+	held := arrive
+	held.Attempts = []Attempt{{Accepted: time.Second, Held: 2 * time.Second}}
+	burst := limited // both admissions, at 0 s and 1 s, are answered at 3 s
+	burst.Attempts = []Attempt{{Answer: 3 * time.Second}, {Admitted: time.Second, Answer: 2 * time.Second}}
+	unheard := Plan{Start: Equilibrium, Replicas: 1, BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
+		Leave(0, Cut(), 0), Arrive(100, 0, 0), []Event{{Kind: ReplicaReady, Unheard: time.Second}})}
+	for name, c := range map[string]struct {
+		plan Plan
+		at   time.Duration
+		want func(connected float64) bool
+	}{
+		"before they are answered":            {arrive, 2999 * time.Millisecond, func(n float64) bool { return n == 0 }},
+		"once they are":                       {arrive, 3 * time.Second, func(n float64) bool { return n == 100 }},
+		"before the shortest life":            {arrive, 9900 * time.Millisecond, func(n float64) bool { return n == 100 }},
+		"after the longest one":               {arrive, 12 * time.Second, func(n float64) bool { return n == 0 }},
+		"at the other replica, once one left": {leave, 2999 * time.Millisecond, func(n float64) bool { return n == 100 }},
+		"of which two are admitted at once":   {limited, 4 * time.Second, func(n float64) bool { return n == 2 }},
+		"while a replica holds them":          {held, 2999 * time.Millisecond, func(n float64) bool { return n == 0 }},
+		"once it has asked":                   {held, 3 * time.Second, func(n float64) bool { return n == 100 }},
+		"whose age ran meanwhile":             {held, 12 * time.Second, func(n float64) bool { return n == 0 }},
+		"in a burst of answers":               {burst, 3 * time.Second, func(n float64) bool { return n == 2 }},
+		"before a replica is heard of":        {unheard, 999 * time.Millisecond, func(n float64) bool { return n == 0 }},
+		"once it is":                          {unheard, 1002 * time.Millisecond, func(n float64) bool { return n == 100 }},
+		"while the others try again":          {limited, 5999 * time.Millisecond, func(n float64) bool { return n == 2 }},
+	} {
+		c.plan.Readings = []time.Duration{c.at}
+		for _, band := range simulate(t, c.plan, 100).Curve(Connected) {
+			if !c.want(band.Low) || !c.want(band.High) {
+				t.Errorf("%s: %g to %g of 100 are connected at %v", name, band.Low, band.High, c.at)
+			}
+		}
+	}
+}
+
+func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
+	seen := func(replica int, at, took time.Duration) Attempt {
+		return Attempt{Replica: replica, At: at, Admitted: at, Answer: took}
+	}
+	s, err := NewSimulator(Plan{
+		Connections: 1, Replicas: 3, Start: Equilibrium, Readings: Every(1, 1),
+		Attempts: []Attempt{seen(1, 9*time.Second, 3*time.Second), seen(1, 5*time.Second, 2*time.Second), seen(0, 6*time.Second, time.Second)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		replica  int32
+		at, want float64
+	}{{1, 0, 2}, {1, 5, 2}, {1, 6.9, 2}, {1, 7.1, 3}, {1, 60, 3}, {0, 60, 1}, {2, 5, 0}} {
+		if got := s.seen[c.replica].begun.Nearest(time.Duration(c.at * 1e9)).Answer.Seconds(); got != c.want {
+			t.Errorf("an attempt at replica %d at %g s takes %g s, want %g", c.replica, c.at, got, c.want)
+		}
+	}
+}
+
+func TestConnectionsEndAsTheyWereSeenTo(t *testing.T) {
+	plan := Plan{
+		Connections: 100, Replicas: 2, Start: Equilibrium, Readings: Every(time.Second, 10*time.Second),
+		Events: Leave(time.Second, Departure{Seen: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
+	}
+	b := simulate(t, plan, 100)
+	if low, high := b.OutageMedian.Values[0], b.OutageHighest.Values[99]; low < 2 || high != 4 {
+		t.Errorf("orphans were without a replica for %g to %g s, want 2 to 4 s", low, high)
+	}
+}
+
+func TestAttemptsThatCannotHaveBeenAreRefused(t *testing.T) {
+	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {Accepted: -1}, {Held: -1}, {Answer: -1}, {Refusal: -1}} {
+		plan := Plan{Connections: 1, Replicas: 2, Start: Equilibrium, Readings: Every(1, 1), Attempts: []Attempt{a}}
+		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "an attempt to replica") {
+			t.Errorf("%+v: %v", a, err)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package connmodel
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestIncidentIsWhatTheModelSays(t *testing.T) {
+	want := map[string]struct {
+		model   string // is in what the model says
+		opinion Opinion
+	}{
+		"highest CoV after the loss":                     {"7.6 replicas", Explained},
+		"connections of the fullest replica":             {"113 if 7.6 replicas carry the load evenly, 172", Explained},
+		"the CoV stood there":                            {"13.7 min", Explained},
+		"even again after the loss":                      {"19.2 min = 16.7 min", Explained},
+		"when the CoV jumped":                            {"6.8 % among the survivors, 146.5 %", Mistaken},
+		"the jitter of a tenth":                          {"waves of 3.8 a second (0.95 in equilibrium) each 15.2 min, half as high after 2.7 h", Mistaken},
+		"all movements against the steady rate":          {"1.8 times if all left at once, 2.5", Open},
+		"CoV when the scale-out began":                   {"25.2 %", Explained},
+		"CoV when the scale-out ended":                   {"10.7 %, ± 1.3 %", Explained},
+		"duration at an age of 15 minutes":               {"16.7 min", Explained},
+		"duration at an age of 30 minutes":               {"33.2 min", Explained},
+		"reconnects a second at 30 and":                  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", Artefact},
+		"push time, 99th percentile":                     {"0.0099 s", Artefact},
+		"convergence time, 99th percentile":              {"0.099 s", Artefact},
+		"pilot_xds_pushes":                               {"every response", Mistaken},
+		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", Mistaken},
+	}
+	remarks := SeenIncident().Remarks()
+	if len(remarks) != len(want) {
+		t.Errorf("%d remarks, want %d", len(remarks), len(want))
+	}
+	for _, r := range remarks {
+		known := false
+		for what, w := range want {
+			if strings.HasPrefix(r.What, what) {
+				known = true
+				if !strings.Contains(r.Model, w.model) || r.Opinion != w.opinion {
+					t.Errorf("%s: %q, %s, want %q, %s", r.What, r.Model, r.Opinion, w.model, w.opinion)
+				}
+			}
+		}
+		if _, ok := LawOf(r.Rule); !known || !ok || r.Seen == "" || r.Why == "" {
+			t.Errorf("%+v", r)
+		}
+	}
+}
+
+func TestIncidentHasValidInputs(t *testing.T) {
+	i := SeenIncident()
+	if i.Loss.Validate() != nil || i.Short.Validate() != nil || i.Long.Validate() != nil {
+		t.Errorf("%+v", i)
+	}
+	near(t, "peak of the carriers that it implies", i.Loss.Peak(), i.Peak, 1e-9)
+}
+
+// TestIncidentSimulated is one way in which the incident can have gone: ten replicas and
+// nine more half a minute later, a replacement each 8 s. Seen were a CoV of 146.5 % for
+// about 15 minutes. Even again it is earlier here than after the 19.2 minutes seen, whose
+// last orphans came back after two and a half.
+func TestIncidentSimulated(t *testing.T) {
+	events := append(Leave(0, Cut(), First(10)...), Leave(30*time.Second, Cut(), First(19)[10:]...)...)
+	events = append(events, Ready(Spaced(19, 8*time.Second, 19*8*time.Second)...)...)
+	b := simulate(t, Plan{
+		Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Events: events,
+		RequestLimit: RequestLimit(1), Gap: EnvoyGap, Readings: Every(5*time.Second, 25*time.Minute),
+	}, 200)
+	peak, until := plateau(b)
+	near(t, "peak", peak, 1.465, 0.06)
+	near(t, "plateau, minutes", until, 14, 1)
+	even, ok := b.Even.Quantile(0.5)
+	near(t, "even, minutes", even/60, 17, 0.7)
+	if !ok {
+		t.Error("never even")
+	}
+}

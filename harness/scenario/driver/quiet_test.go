@@ -1,0 +1,69 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
+)
+
+// answering is a part that gives a sign of life every second, but stands still between
+// two times.
+func answering(part string, from, to time.Duration) recorder.Sampler {
+	begin := time.Now()
+	return recorder.Answers(part, recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
+		if now := time.Since(begin); from <= now && now < to {
+			return nil, errors.New("no answer")
+		}
+		return nil, nil
+	}})
+}
+
+func TestQuietLastsUntilEveryPartHasWorkedForAsLong(t *testing.T) {
+	t.Parallel()
+	const forever = 24 * time.Hour
+	for name, c := range map[string]struct {
+		from, to time.Duration
+		away     []string
+		want     time.Duration
+		err      error
+	}{
+		"nobody stands still":                 {forever, forever, nil, 6 * time.Second, nil},
+		"one stands still for a while":        {2 * time.Second, 12 * time.Second, nil, 16 * time.Second, nil},
+		"one stands still for good":           {2 * time.Second, forever, nil, 32 * time.Second, ErrNotReached},
+		"one that stands still is to be away": {0, forever, []string{"b"}, 6 * time.Second, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				w, err := recording.NewWriter(io.Discard, recording.Header{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(), Samplers: []recorder.Sampler{answering("a", forever, forever)}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := rec.Start(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				go rec.Sample(t.Context(), answering("b", c.from, c.to))
+				begin, s := time.Now(), &Stage{Recorder: rec, Clock: clock.RealClock{}}
+				err = s.Quiet(t.Context(), 5*time.Second, c.away...)
+				if took := time.Since(begin); !errors.Is(err, c.err) || took < c.want || took > c.want+time.Second {
+					t.Errorf("took %v and ended with %v, want %v and %v", took, err, c.want, c.err)
+				}
+				if err := rec.Stop(context.Background()); err != nil {
+					t.Fatal(err)
+				}
+			})
+		})
+	}
+}

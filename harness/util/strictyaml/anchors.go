@@ -1,0 +1,115 @@
+package strictyaml
+
+import "github.com/goccy/go-yaml/ast"
+
+// maxWritten bounds what a document has once its aliases are written out: a few that
+// hold each other make millions of values.
+const maxWritten = MaxSize
+
+// anchors are the values that a document has named so far. Written out they are values as
+// any others, and errors about them are on the line where they stand.
+type anchors struct {
+	doc   *Document
+	named map[string]anchored
+	// count is the number of values so far.
+	count int
+}
+
+type anchored struct {
+	node ast.Node
+	size int
+}
+
+// write replaces the aliases and merge keys in a value, which it returns.
+func (a *anchors) write(node ast.Node) (ast.Node, error) {
+	var err error
+	switch node := node.(type) {
+	case *ast.AnchorNode:
+		before := a.count
+		value, err := a.write(node.Value)
+		a.named[node.Name.GetToken().Value] = anchored{value, a.count - before}
+		return value, err
+	case *ast.AliasNode:
+		return a.alias(node)
+	case *ast.StringNode:
+		return resolveExponent(node), a.add(node, 1)
+	case *ast.SequenceNode:
+		for i := range node.Values {
+			if node.Values[i], err = a.write(node.Values[i]); err != nil {
+				return nil, err
+			}
+		}
+	case *ast.MappingNode, *ast.MappingValueNode:
+		return a.mapping(node)
+	}
+	return node, a.add(node, 1)
+}
+
+func (a *anchors) add(node ast.Node, size int) error {
+	if a.count += size; a.count > maxWritten {
+		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values", maxWritten)
+	}
+	return nil
+}
+
+func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
+	name := node.Value.GetToken().Value
+	found, ok := a.named[name]
+	if !ok {
+		return nil, Node{doc: a.doc, node: node}.Errorf("*%s stands for nothing: expected &%s before a value above", name, name)
+	}
+	return found.node, a.add(node, found.size)
+}
+
+// mapping writes out the entries of a mapping. Those that it merges do not replace its own,
+// nor each other (https://yaml.org/type/merge.html).
+func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
+	var own, merged []*ast.MappingValueNode
+	for _, kv := range pairs(node) {
+		value, err := a.write(kv.Value)
+		if err != nil {
+			return nil, err
+		}
+		if _, merge := kv.Key.(*ast.MergeKeyNode); !merge {
+			kv.Value = value
+			own = append(own, kv)
+			continue
+		}
+		more := mergeable(value)
+		if more == nil {
+			return nil, Node{doc: a.doc, node: kv.Value}.Errorf("<< takes the fields of a mapping, or of a list of them")
+		}
+		merged = append(merged, more...)
+	}
+	if merged == nil {
+		return node, a.add(node, 1)
+	}
+	there := map[string]bool{}
+	for _, kv := range own {
+		there[keyOf(kv)] = true
+	}
+	for _, kv := range merged {
+		if !there[keyOf(kv)] {
+			there[keyOf(kv)] = true
+			own = append(own, kv)
+		}
+	}
+	return ast.Mapping(node.GetToken(), false, own...), a.add(node, 1)
+}
+
+// mergeable are the entries of a mapping, or of those in a list; nil for anything else.
+func mergeable(node ast.Node) []*ast.MappingValueNode {
+	list, ok := node.(*ast.SequenceNode)
+	if !ok {
+		return pairs(node)
+	}
+	out := []*ast.MappingValueNode{}
+	for _, value := range list.Values {
+		more := pairs(value)
+		if more == nil {
+			return nil
+		}
+		out = append(out, more...)
+	}
+	return out
+}

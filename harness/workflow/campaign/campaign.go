@@ -1,0 +1,321 @@
+// Package campaign is about the runs of one command as a whole: what was set out to
+// be done, what of it is done, what is left after an interruption, and how long that
+// will take.
+package campaign
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/util/atomicfile"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// Format names the schema of campaign.json.
+const Format = "reckon/campaign/v1"
+
+// Latest stands for the campaign that began last.
+const Latest = "latest"
+
+// Files of a campaign's directory, which is below results/campaigns.
+const (
+	campaignsDir = "campaigns"
+	manifestFile = "campaign.json"
+	// PageFile is the page of all runs.
+	PageFile = "index.html"
+	lockFile = "lock"
+)
+
+// Manifest is what a campaign set out to do. It is written once, before anything
+// is built; what became of it is in the directories of its runs.
+type Manifest struct {
+	Format string `json:"format"`
+	ID     string `json:"id"`
+	// Began is when it was begun, Reckon the version of reckon that did.
+	Began  time.Time `json:"began"`
+	Reckon string    `json:"reckon"`
+	// Drill and Overrides are what the plan was made of, so that it can be made again.
+	Drill     string         `json:"drill"`
+	Overrides plan.Overrides `json:"overrides"`
+	// Gate is what else the plan of a gate was made of, nil for that of a drill.
+	Gate *Gate `json:"gate,omitempty"`
+	// Pods is set where they run the cells.
+	Pods *Pods `json:"pods,omitempty"`
+	// Part is set for a shard.
+	Part     *Part  `json:"part,omitempty"`
+	PlanHash string `json:"planHash"`
+	// Plan is all of it, and Chosen the names of the cells that filters left.
+	Plan   *plan.Plan `json:"plan"`
+	Chosen []string   `json:"chosen"`
+	// Keys are what models predicted of the chosen cells, by name.
+	Keys map[string]Key `json:"keys"`
+}
+
+// Gate is two versions of a component between which somebody decides.
+type Gate struct {
+	Component string `json:"component"`
+	From      string `json:"from"`
+	To        string `json:"to"`
+	Fleet     string `json:"fleet,omitempty"`
+	// Baselines has the runs of From, where they are not part of the campaign.
+	Baselines string `json:"baselines,omitempty"`
+	// Search is how many scripts of a search are cells too.
+	Search int `json:"search,omitempty"`
+}
+
+// Pods are those of a Job on a cluster of somebody's.
+type Pods struct {
+	Context   string `json:"context"`
+	Namespace string `json:"namespace"`
+	Image     string `json:"image"`
+	Shards    int    `json:"shards"`
+	// MilliCPU is what a pod gets for each run at a time, in thousandths of a core.
+	MilliCPU int64 `json:"milliCPU"`
+	// Arch is the architecture of the nodes that can run the image. Empty means any.
+	Arch string `json:"arch,omitempty"`
+}
+
+// Dir is the campaign's directory.
+func (m *Manifest) Dir(results string) string { return filepath.Join(results, campaignsDir, m.ID) }
+
+// Cells are those that were chosen.
+func (m *Manifest) Cells() []plan.Cell {
+	var out []plan.Cell
+	for _, c := range m.Plan.Cells {
+		if slices.Contains(m.Chosen, c.Name) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// All are the runs of the chosen cells, as none of them has begun.
+func (m *Manifest) All() []Left {
+	var out []Left
+	for _, c := range m.Cells() {
+		for n := 1; n <= c.Repeat; n++ {
+			out = append(out, Left{Cell: c, Repetition: n})
+		}
+	}
+	return out
+}
+
+// Runs is how many runs there are.
+func (m *Manifest) Runs() int { return len(m.All()) }
+
+// Campaign is one that this process holds: no other can run a part of it.
+type Campaign struct {
+	Manifest
+	hold *hold
+}
+
+// Begin writes a new campaign below results, named by the time and the drill, and
+// takes hold of it.
+func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
+	if err := m.choose(cells); err != nil {
+		return nil, err
+	}
+	return m.create(results)
+}
+
+// choose sets the cells to run and their predictions. It can be slow, and writes nothing.
+func (m *Manifest) choose(cells []plan.Cell) error {
+	m.Format, m.PlanHash, m.Keys, m.Chosen = Format, m.Plan.Hash(), map[string]Key{}, nil
+	for _, c := range cells {
+		key, err := KeyOf(c)
+		if err != nil {
+			return err
+		}
+		m.Chosen, m.Keys[c.Name] = append(m.Chosen, c.Name), key
+	}
+	return nil
+}
+
+// create writes the campaign's directory and locks it.
+func (m *Manifest) create(results string) (*Campaign, error) {
+	name := m.Began.UTC().Format(engine.TimeFormat) + "-" + m.Plan.Drill
+	if m.Part != nil {
+		name += fmt.Sprintf("-%d-of-%d", m.Part.Shard.Number, m.Part.Shard.Of)
+	}
+	dir, err := makeDir(results, name)
+	if err != nil {
+		return nil, fmt.Errorf("making the campaign's directory: %w", err)
+	}
+	m.ID = filepath.Base(dir)
+	h, err := take(dir)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := json.MarshalIndent(m, "", "  ")
+	if err == nil {
+		err = atomicfile.WriteFile(filepath.Join(dir, manifestFile), append(raw, '\n'))
+	}
+	if err != nil {
+		h.release()
+		return nil, errors.Join(fmt.Errorf("the campaign's manifest: %w", err), os.RemoveAll(dir))
+	}
+	return &Campaign{*m, h}, nil
+}
+
+// makeDir makes a directory that was not there.
+func makeDir(results, name string) (string, error) {
+	parent := filepath.Join(results, campaignsDir)
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return "", err
+	}
+	for n := 1; ; n++ {
+		path := filepath.Join(parent, name)
+		if n > 1 {
+			path = fmt.Sprintf("%s.%d", path, n)
+		}
+		if err := os.Mkdir(path, 0o755); !errors.Is(err, fs.ErrExist) {
+			return path, err
+		}
+	}
+}
+
+// Resume takes hold of a campaign: by its id, as Latest, or by its drill, of which it
+// is the one that began last. A *HeldError says that another process has it.
+func Resume(results, name string) (*Campaign, error) {
+	return resume(results, name, func(m *Manifest) bool { return m.Gate == nil })
+}
+
+// ResumeGate is Resume for the campaigns of gates.
+func ResumeGate(results, name string) (*Campaign, error) {
+	return resume(results, name, func(m *Manifest) bool { return m.Gate != nil })
+}
+
+func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) {
+	m, err := find(results, name, kind)
+	if err != nil {
+		return nil, err
+	}
+	h, err := take(m.Dir(results))
+	if err != nil {
+		return nil, err
+	}
+	return &Campaign{*m, h}, nil
+}
+
+// Release lets others resume the campaign.
+func (c *Campaign) Release() { c.hold.release() }
+
+// At is the campaign whose own directory a path is, with the directory of its results.
+func At(path string) (m *Manifest, results string, ok bool) {
+	m, err := read(filepath.Join(path, manifestFile))
+	if err != nil {
+		return nil, "", false
+	}
+	return m, filepath.Dir(filepath.Dir(filepath.Clean(path))), true
+}
+
+// Find names a campaign as Resume does, and leaves it to others.
+func Find(results, name string) (*Manifest, error) {
+	return find(results, name, func(*Manifest) bool { return true })
+}
+
+func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
+	all, err := List(results)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(all, func(m *Manifest) bool { return m.ID == name }); i >= 0 && !kind(all[i]) {
+		verb := "run"
+		if all[i].Gate != nil {
+			verb = "gate"
+		}
+		return nil, fmt.Errorf("the campaign %s is one of `reckon %s`, which resumes it", name, verb)
+	}
+	all = slices.DeleteFunc(all, func(m *Manifest) bool { return !kind(m) })
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no campaign has begun in %s", results)
+	}
+	var names []string
+	for _, m := range slices.Backward(all) {
+		if name == Latest || name == m.ID || name == m.Plan.Drill || name == m.Drill {
+			return m, nil
+		}
+		names = append(names, m.ID, m.Plan.Drill)
+	}
+	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.Hint(name, names))
+}
+
+// List reads the manifests of all campaigns, the one that began first first. A
+// directory without a manifest is one whose campaign never began.
+func List(results string) ([]*Manifest, error) {
+	entries, err := os.ReadDir(filepath.Join(results, campaignsDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var out []*Manifest
+	for _, e := range entries {
+		m, err := read(filepath.Join(results, campaignsDir, e.Name(), manifestFile))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		m.ID = e.Name()
+		out = append(out, m)
+	}
+	slices.SortStableFunc(out, func(a, b *Manifest) int { return a.Began.Compare(b.Began) })
+	return out, nil
+}
+
+func read(file string) (*Manifest, error) {
+	raw, err := bounded.ReadFile(file, engine.MaxJSONSize)
+	if err != nil {
+		return nil, err
+	}
+	m := &Manifest{}
+	if err := json.Unmarshal(raw, m); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if m.Format != Format || m.Plan == nil {
+		return nil, fmt.Errorf("%s has the format %q, expected %s: another version of reckon wrote it", file, m.Format, Format)
+	}
+	if err := m.validate(); err != nil {
+		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)
+	}
+	return m, nil
+}
+
+// maxRuns limits the runs of a stored campaign, which are all listed in memory.
+const maxRuns = 1_000_000
+
+// validate checks the stored fields that become directory names or loop bounds. The file may come
+// from another machine.
+func (m *Manifest) validate() error {
+	names := [][2]string{{"id", m.ID}, {"plan.drill", m.Plan.Drill}}
+	runs := 0
+	for i, c := range m.Plan.Cells {
+		names = append(names, [2]string{fmt.Sprintf("plan.cells[%d].drill", i), c.Drill})
+		if c.Repeat < 0 || c.Repeat > maxRuns-runs {
+			return fmt.Errorf("plan.cells[%d].repeat is %d, expected 1 to %d runs in the whole campaign", i, c.Repeat, maxRuns)
+		}
+		runs += c.Repeat
+	}
+	for _, name := range names {
+		if strings.ContainsAny(name[1], "/\\\x00") || name[1] == ".." {
+			return fmt.Errorf("%s is %q, expected a name and not a path", name[0], name[1])
+		}
+	}
+	if m.Part != nil && m.Part.Shard.Of > len(m.Part.Cells) {
+		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.Part.Shard, len(m.Part.Cells))
+	}
+	return nil
+}

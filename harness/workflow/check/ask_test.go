@@ -1,0 +1,195 @@
+package check
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"pgregory.net/rapid"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+)
+
+// elsewhere are scenarios about a Rollout that no situation asks, with the reason.
+var elsewhere = map[string]string{
+	"rollback-window-abort": "an abort inside the window is undone: it ends as the rollback does",
+	"canary-abort":          "abort asks it of any steps",
+	"canary-promote":        "promote-full asks it of any steps; a promotion too many harms every canary",
+	"canary-autoscaled":     "scaled asks it of any steps",
+	"canary-superseded":     "superseded asks it of any steps",
+	"canary-steps-edited":   "scaled asks it of any steps",
+	"upgrade-mid-flight":    "it is about another controller, of which --from and --to tell",
+	"canary-routing":        "no manifest sets what it is about",
+}
+
+// TestEveryScenarioAboutARolloutIsAsked, or there is a reason why it is not.
+func TestEveryScenarioAboutARolloutIsAsked(t *testing.T) {
+	t.Parallel()
+	for _, s := range scenarios.All() {
+		asked := slices.ContainsFunc(Situations, func(one Situation) bool { return one.Scenario == s.Name() })
+		if _, about := s.Defaults().(rolloutspec.Holder); about && asked == (elsewhere[s.Name()] != "") {
+			t.Errorf("%s: asked %t, reason not to: %q", s.Name(), asked, elsewhere[s.Name()])
+		}
+	}
+}
+
+// specs are Rollouts as people write them, and worse.
+func specs(t *rapid.T) *specimen {
+	step := rapid.Custom(func(t *rapid.T) v1alpha1.CanaryStep {
+		if rapid.Bool().Draw(t, "pause") {
+			pause := &v1alpha1.RolloutPause{}
+			if rapid.Bool().Draw(t, "timed") {
+				pause.Duration = new(intstr.FromInt32(rapid.SampledFrom([]int32{1, 10, 600}).Draw(t, "seconds")))
+			}
+			return v1alpha1.CanaryStep{Pause: pause}
+		}
+		return v1alpha1.CanaryStep{SetWeight: new(rapid.SampledFrom([]int32{0, 1, 5, 20, 50, 80, 100}).Draw(t, "weight"))}
+	})
+	c := &v1alpha1.CanaryStrategy{
+		CanaryService: "canary", StableService: "stable", Steps: rapid.SliceOfN(step, 0, 6).Draw(t, "steps"), DynamicStableScale: rapid.Bool().Draw(t, "dynamic"),
+		TrafficRouting: &v1alpha1.RolloutTrafficRouting{Istio: &v1alpha1.IstioTrafficRouting{VirtualService: &v1alpha1.IstioVirtualService{Name: "any"}}},
+	}
+	if rapid.Bool().Draw(t, "subsets") {
+		c.CanaryService, c.StableService = "", ""
+		c.TrafficRouting.Istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: "any", CanarySubsetName: "canary", StableSubsetName: "stable"}
+	}
+	if n := rapid.Int32Range(0, 3).Draw(t, "minPods"); n > 0 {
+		c.MinPodsPerReplicaSet = new(n)
+	}
+	spec := v1alpha1.RolloutSpec{Strategy: v1alpha1.RolloutStrategy{Canary: c}}
+	if rapid.Bool().Draw(t, "window") {
+		spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: 2}
+	}
+	return newSpecimen(bare(spec))
+}
+
+// TestQuickAnswersAreThoseOfCheckAndPredict: scenarios that are asked by the thousand have a
+// way of their own.
+func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		of, replicas := specs(t), rapid.IntRange(1, 12).Draw(t, "replicas")
+		version := rapid.SampledFrom([]string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}).Draw(t, "version")
+		for i := range Situations {
+			q := (&asker{version: version}).question(&Situations[i], of)
+			params, _, err := q.sized(replicas)
+			if err != nil {
+				continue
+			}
+			in := scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version}, On: cluster.Offered(cluster.Embedded)}
+			quick, quickErr := scenario.Ask(q.scenario, in)
+			slowErr := scenario.CheckBounds(params)
+			if slowErr == nil {
+				slowErr = q.scenario.Check(params, in.Versions)
+			}
+			if fmt.Sprint(quickErr) != fmt.Sprint(slowErr) {
+				t.Fatalf("%s: quick error %v, check's %v", q.ID, quickErr, slowErr)
+			}
+			if slowErr != nil {
+				continue
+			}
+			slow, err := q.scenario.Predict(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			claims := func(p judge.Prediction) (out []string) {
+				for _, c := range p.Claims {
+					out = append(out, c.ID+" "+c.Check.Predicted())
+				}
+				return out
+			}
+			for _, g := range slow.Guards {
+				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(guards, g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
+					t.Fatalf("%s: guard %s differs", q.ID, g.ID)
+				}
+			}
+			for _, end := range q.Ends {
+				if i := slices.IndexFunc(claims(slow), func(c string) bool { return len(c) > len(end.Claim) && c[:len(end.Claim)+1] == end.Claim+" " }); i >= 0 && !slices.Contains(claims(quick), claims(slow)[i]) {
+					t.Fatalf("%s: %s is not in %q", q.ID, claims(slow)[i], claims(quick))
+				}
+			}
+		}
+	})
+}
+
+// TestProofsAskTheSame: what is printed is understood, and predicts the harm that it is to
+// prove, also where the Rollout's own file is not at hand.
+func TestProofsAskTheSame(t *testing.T) {
+	t.Parallel()
+	const file = "../../../manifests/examples/checkout.yaml"
+	for _, rendering := range []string{"", "with values"} {
+		f, err := manifest.Read(file, "default")
+		if err != nil {
+			t.Fatal(err)
+		}
+		ro := f.Rollouts[0]
+		ro.File, ro.Rendering = file, rendering
+		m := memberOf(f, ro)
+		a := &asker{version: "v1.9.2"}
+		proven := 0
+		for i := range Situations {
+			s := a.study(&Situations[i], m.specimen, []int{12})
+			if len(s.harms[12]) == 0 {
+				continue
+			}
+			proven++
+			args := a.proof(s.situation, m, 12)
+			o := plan.Overrides{}
+			for j := 2; j < len(args); j += 2 {
+				switch args[j] {
+				case "--version":
+					o.Versions = append(o.Versions, args[j+1])
+				case "--set":
+					o.Set = append(o.Set, args[j+1])
+				case "--rollout":
+					o.Rollout = args[j+1]
+				}
+			}
+			p, err := plan.New(drills.ForScenario(args[1]), o)
+			if err != nil {
+				t.Fatalf("%q: %v", args, err)
+			}
+			scene, params, err := p.Cells[0].Load()
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := scene.Predict(scenario.Input{Params: params, Versions: plan.ModelVersions(p.Cells[0].Versions), On: cluster.Offered(cluster.Embedded)})
+			if harms := s.situation.harms(got, 12); err != nil || !reflect.DeepEqual(harms, s.harms[12]) {
+				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.harms[12])
+			}
+		}
+		if proven == 0 {
+			t.Error("nothing is harmed")
+		}
+	}
+}
+
+// TestThePageHasAllSituations, in the words of the table.
+func TestThePageHasAllSituations(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../../docs/check.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows strings.Builder
+	for _, s := range Situations {
+		if s.Behind == "" {
+			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.When)
+		}
+	}
+	if !strings.Contains(string(page), "|---|---|\n"+rows.String()+"\n") {
+		t.Errorf("docs/check.md does not have\n%s", rows.String())
+	}
+}

@@ -1,0 +1,119 @@
+//go:build linux
+
+package check_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/workflow/check"
+)
+
+// thousands writes a fleet of so many Rollouts, a file each: nine lists of steps, of which one
+// is the most common, sizes as people choose them, and an autoscaler for every other one.
+func thousands(b *testing.B, n int) string {
+	b.Helper()
+	dir := b.TempDir()
+	random := rand.New(rand.NewPCG(1, 2))
+	pick := func(of ...int) int { return of[random.IntN(len(of))] }
+	steps := []string{
+		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", "[{setWeight: 100}]", "[{setWeight: 100}, {pause: {duration: 10m}}]",
+		"[{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]", "[]", "[{setWeight: 20}, {pause: {}}, {setWeight: 40}, {pause: {duration: 10m}}, {setWeight: 80}, {pause: {duration: 10m}}]",
+		"[{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}, {pause: {duration: 10m}}]", "[{setWeight: 1}, {setWeight: 5}, {setWeight: 100}]",
+		"[{setWeight: 5}, {setWeight: 20}, {setWeight: 50}, {setWeight: 80}, {setWeight: 100}]",
+	}
+	for i := range n {
+		spec := window
+		if random.IntN(10) == 0 {
+			spec = ""
+		}
+		name := fmt.Sprintf("service-%d", i)
+		canary := fmt.Sprintf("minPodsPerReplicaSet: %d\nsteps: %s", pick(1, 1, 1, 2, 2), steps[pick(0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 5, 5, 6, 7, 8)])
+		text := manifest(name, pick(1, 1, 1, 2, 2, 2, 3, 3, 4, 5, 6, 8, 10, 12, 20), spec, canary)
+		if i%2 == 0 {
+			text += fmt.Sprintf("apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {minReplicas: %d, maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n",
+				name, pick(1, 2, 2, 3), pick(3, 4, 5, 6, 8, 10, 10, 12, 15, 20, 20, 30, 40, 50, 60, 100), name)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name+".yaml"), []byte(text), 0o644); err != nil {
+			b.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// BenchmarkCheck is a whole check, from files to findings.
+func BenchmarkCheck(b *testing.B) {
+	for _, n := range []int{1, 100, 10000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			dir := thousands(b, n)
+			for b.Loop() {
+				source, err := render.Read(b.Context(), []string{dir}, render.Options{})
+				if err != nil {
+					b.Fatal(err)
+				}
+				if r := check.Run(source.Fleet, check.Options{Version: "v1.8.2", Origin: source.Origin}); len(r.Rollouts) != n {
+					b.Fatal(len(r.Rollouts))
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkBesideLinters times whole programs on the same files: $RECKON, and the linters
+// that are in PATH.
+func BenchmarkBesideLinters(b *testing.B) {
+	programs := [][]string{
+		{os.Getenv("RECKON"), "check"},
+		{"kube-linter", "lint"},
+		{"kubeconform", "-ignore-missing-schemas", "-schema-location", rolloutSchema(b) + "/{{.ResourceKind}}.json"},
+	}
+	for _, n := range []int{1, 100, 10000} {
+		dir := thousands(b, n)
+		for _, p := range programs {
+			b.Run(fmt.Sprint(filepath.Base(p[0]), "/", n), func(b *testing.B) {
+				if _, err := exec.LookPath(p[0]); err != nil {
+					b.Skip(err)
+				}
+				for b.Loop() {
+					cmd := exec.Command(p[0], append(p[1:], dir)...)
+					if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 1 { // findings
+						b.Fatal(err)
+					}
+					b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
+				}
+			})
+		}
+	}
+}
+
+// rolloutSchema is a directory with that of the CRD, so that kubeconform needs no network.
+func rolloutSchema(b *testing.B) string {
+	must := func(out []byte, err error) []byte {
+		if err != nil {
+			b.Fatal(err)
+		}
+		return out
+	}
+	module := must(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/argoproj/argo-rollouts").Output())
+	var crd struct {
+		Spec struct {
+			Versions []struct {
+				Schema struct{ OpenAPIV3Schema json.RawMessage }
+			}
+		}
+	}
+	must(nil, yaml.Unmarshal(must(os.ReadFile(strings.TrimSpace(string(module))+"/manifests/crds/rollout-crd.yaml")), &crd))
+	dir := b.TempDir()
+	must(nil, os.WriteFile(filepath.Join(dir, "rollout.json"), crd.Spec.Versions[0].Schema.OpenAPIV3Schema, 0o644))
+	return dir
+}

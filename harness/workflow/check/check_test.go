@@ -1,0 +1,179 @@
+package check_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/check"
+)
+
+// releases has one of each group that the model tells apart.
+var releases = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
+
+// manifest is a Rollout with some fields of its spec and of its canary.
+func manifest(name string, replicas int, spec, canary string) string {
+	return fmt.Sprintf(`apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: %s, namespace: shop}
+spec:
+  replicas: %d
+  %s
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: app, image: x}]}}
+  strategy:
+    canary:
+      canaryService: canary
+      stableService: stable
+      trafficRouting: {istio: {virtualService: {name: web}}}
+      %s
+---
+`, name, replicas, spec, strings.ReplaceAll(canary, "\n", "\n      "))
+}
+
+// checked checks a file of manifests.
+func checked(t testing.TB, version, text string) *findings.Report {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "web.yaml")
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return checkedAt(t, version, render.Options{}, file)
+}
+
+func checkedAt(t testing.TB, version string, o render.Options, paths ...string) *findings.Report {
+	t.Helper()
+	source, err := render.Read(t.Context(), paths, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return check.Run(source.Fleet, check.Options{Version: version, Origin: source.Origin})
+}
+
+const window = "rollbackWindow: {revisions: 3}"
+
+// TestKnownHazardsAreFound: what each release makes of a Rollout, and what heals it.
+func TestKnownHazardsAreFound(t *testing.T) {
+	t.Parallel()
+	const rungs = "steps: [{setWeight: 10}, {pause: {}}, {setWeight: 50}, {pause: {}}, {setWeight: 80}, {pause: {}}]"
+	for name, c := range map[string]struct {
+		replicas     int
+		spec, canary string
+		want         map[string]string // by release: situation, harm and edit
+	}{
+		"a last weight of 100":  {20, window, "minPodsPerReplicaSet: 1\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", all("rollback overload 20, limit 1.5: steps: delete setWeight 100")},
+		"100 alone":             {6, window, "steps: [{setWeight: 100}, {pause: {duration: 10m}}]", all("rollback overload 6, limit 1.5: steps: delete setWeight 100")},
+		"rungs that are high":   {20, window, "steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]", all("rollback overload 20, limit 1.5: steps: make the first setWeight 5 and delete setWeight 50 and 100")},
+		"too many for 1 %":      {360, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", all("rollback overload 360, limit 1.5: rollbackWindow: delete it: a rollback then goes the way of any update")},
+		"more than a drill has": {5000, window, "steps: [{setWeight: 100}]", map[string]string{"v1.8.2": "rollback overload 500, limit 1.5: steps: delete setWeight 100"}},
+		"minPods above replicas": {1, window, "minPodsPerReplicaSet: 2\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}]", map[string]string{
+			"v1.8.2":  "size the new version is never promoted (final-promoted is 0): minPodsPerReplicaSet: make it 1, no more than replicas",
+			"v1.9.2":  "size there are not as many pods as replicas, and so the Rollout is never Healthy (canary-sizes is 2): minPodsPerReplicaSet: make it 1, no more than replicas",
+			"v1.10.1": "",
+		}},
+		"a delay with dynamicStableScale": {10, "", "dynamicStableScale: true\nabortScaleDownDelaySeconds: 30\n" + rungs, map[string]string{
+			"v1.8.3": "superseded overload 8, limit 1.5: dynamicStableScale: delete it",
+			"v1.9.2": "abort the aborted version keeps a part of the traffic (weights is 50): abortScaleDownDelaySeconds: delete it",
+		}},
+		"a threshold of pods": {20, "", "replicaProgressThreshold: {type: Pods, value: 2}\nsteps: [{setWeight: 10}, {pause: {}}]", map[string]string{
+			"v1.8.3": "", "v1.9.2": "update overload 10, limit 1.5: replicaProgressThreshold: delete it",
+		}},
+		"no weight": {360, window, "steps: []", all("")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for version, want := range c.want {
+				r := checked(t, version, manifest("web", c.replicas, c.spec, c.canary))
+				var got []string
+				for _, f := range r.Findings {
+					field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
+					got = append(got, fmt.Sprintf("%s %s: %s: %s", f.Situation, f.Harms[0], field, f.Edit.Do))
+				}
+				if want == "" && len(got) > 0 || want != "" && !slices.Contains(got, want) {
+					t.Errorf("%s: %q, want %q", version, got, want)
+				}
+			}
+		})
+	}
+}
+
+// What no situation can be asked of has no findings of harm, and must not pass for that.
+func TestARolloutThatNothingCanBeAskedOfIsNotChecked(t *testing.T) {
+	t.Parallel()
+	for steps, want := range map[string]string{
+		"[{setWeight: 5}, {setweight: 100}]":            "steps[1] has none of setWeight",
+		"[{setWeight: 5, pause: {}}, {setWeight: 100}]": "expected exactly one of",
+		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
+	} {
+		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
+		if len(r.Findings) != 1 || r.Findings[0].Situation != findings.Unchecked || !strings.Contains(r.Findings[0].Harms[0].End, want) {
+			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
+		}
+	}
+}
+
+func all(want string) map[string]string {
+	out := map[string]string{}
+	for _, version := range releases {
+		out[version] = want
+	}
+	return out
+}
+
+// TestSaneRolloutsAreSafe: what people have who set none of the above.
+func TestSaneRolloutsAreSafe(t *testing.T) {
+	t.Parallel()
+	var all strings.Builder
+	for _, replicas := range []int{1, 2, 3, 7, 20} {
+		for i, steps := range []string{
+			"[{setWeight: 20}, {pause: {}}, {setWeight: 40}, {pause: {duration: 10}}, {setWeight: 80}, {pause: {duration: 10}}]",
+			"[{setWeight: 5}, {pause: {}}, {setWeight: 100}]", "[{setWeight: 100}]", "[]",
+			"[{setWeight: 1}, {pause: {duration: 1m}}, {analysis: {templates: [{templateName: x}]}}, {setWeight: 50}, {pause: {duration: 1h}}]",
+		} {
+			all.WriteString(manifest(fmt.Sprintf("web-%d-%d", replicas, i), replicas, "", "minPodsPerReplicaSet: 1\nsteps: "+steps))
+		}
+	}
+	for _, version := range releases {
+		if r := checked(t, version, all.String()); len(r.Findings) > 0 || len(r.Rollouts) != 25 {
+			t.Errorf("%s: of %d Rollouts %+v", version, len(r.Rollouts), r.Findings)
+		}
+	}
+}
+
+// TestTheExampleOfAFleet: the chart below manifests, as docs/check.md has it.
+func TestTheExampleOfAFleet(t *testing.T) {
+	t.Parallel()
+	r := checkedAt(t, "v1.8.2", render.Options{Dir: "../../../manifests/fleet", Values: []string{"services/*/values.yaml"}}, "base")
+	for format, write := range map[string]func(*strings.Builder) error{
+		"txt":    func(b *strings.Builder) error { return report.Check(b, r, report.TextOptions{}) },
+		"md":     func(b *strings.Builder) error { return report.CheckMarkdown(b, r) },
+		"xml":    func(b *strings.Builder) error { return report.CheckJUnit(b, r) },
+		"sarif":  func(b *strings.Builder) error { return report.SARIF(b, r) },
+		"github": func(b *strings.Builder) error { return report.Annotations(b, r) },
+	} {
+		var b strings.Builder
+		if err := write(&b); err != nil {
+			t.Fatal(err)
+		}
+		golden.Check(t, "fleet."+format, []byte(b.String()))
+	}
+	// Each line is that of the text to edit.
+	for _, f := range r.Findings {
+		text, err := os.ReadFile(filepath.Join("../../../manifests/fleet", f.Decided.File))
+		if err != nil {
+			t.Fatal(err)
+		}
+		line := strings.Split(string(text), "\n")[f.Decided.Line-1]
+		field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
+		if !strings.Contains(line, map[string]string{"steps": "setWeight: 100"}[field]) || field != "steps" && !strings.Contains(line, field) {
+			t.Errorf("%s of %s is said to be decided by %s: %s", f.Edit.At, f.Rollout, f.Decided, line)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package check_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest/render"
+)
+
+// TestFilesAsPeopleSaveThemGiveTheSameFindings as a clean one, whatever wrote them.
+func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
+	t.Parallel()
+	one := manifest("pay", 20, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]")
+	two := manifest("shop", 8, window, "steps:\n- setWeight: 100")
+	clean := one + two
+	asJSON := func(text string) string {
+		raw, err := yaml.YAMLToJSON([]byte(strings.TrimSuffix(text, "---\n")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(raw)
+	}
+	units := utf16.Encode([]rune("\ufeff" + clean))
+	wide := make([]byte, 0, 2*len(units))
+	for _, u := range units {
+		wide = append(wide, byte(u), byte(u>>8))
+	}
+	want := told(checked(t, "v1.8.2", clean))
+	if len(want) != 2 {
+		t.Fatalf("%q", want)
+	}
+	for name, files := range map[string]map[string]string{
+		"a byte order mark, CRLF":   {"a.yaml": "\ufeff" + strings.ReplaceAll(clean, "\n", "\r\n")},
+		"UTF-16":                    {"a.yaml": string(wide)},
+		"old line ends":             {"a.yaml": strings.ReplaceAll(clean, "\n", "\r")},
+		"JSON values in a row":      {"a.json": asJSON(one) + "\n" + asJSON(two)},
+		"an exported List":          {"a.json": fmt.Sprintf(`{"apiVersion": "v1", "kind": "List", "items": [%s, %s]}`, asJSON(one), asJSON(two))},
+		"put together without ---":  {"a.yaml": strings.ReplaceAll(clean, "---\n", "")},
+		"comments, no last newline": {"a.yaml": "# exported\n\n---\n" + strings.TrimSuffix(clean, "\n---\n")},
+		"upper-case extension":      {"A.YAML": clean},
+		"several directories":       {"pay/rollout.yml": one, "shop/x/rollout.yaml": two, "notes.txt": "kind: Rollout", "ci.yaml": "on: push\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			for file, text := range files {
+				path := filepath.Join(dir, file)
+				if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if got := told(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got, "\n") != strings.Join(want, "\n") {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+// told are findings without their places.
+func told(r *findings.Report) []string {
+	var out []string
+	for _, f := range r.Findings {
+		edit, _ := json.Marshal(f.Edit)
+		out = append(out, fmt.Sprintln(f.Situation, f.Rollout, f.Harms, f.Replicas, string(edit)))
+	}
+	return out
+}
+
+// TestWhatCannotBeCheckedIsAFinding: it may hide what a check is for.
+func TestWhatCannotBeCheckedIsAFinding(t *testing.T) {
+	t.Parallel()
+	good := manifest("good", 3, "", "steps: []")
+	for text, want := range map[string]string{
+		manifest("text", 3, "", `steps: [{setWeight: "20"}]`):                 "it is not valid: spec.strategy.canary.steps.setWeight is a string, expected int32",
+		manifest("pong", 3, "", "pingPong: {pingService: a, pongService: b}"): "spec.strategy.canary.pingPong: the model knows Services that take turns with Istio only",
+		"a: [\n": "yaml: ", "apiVersion: argoproj.io/v1alpha1\nkind: rollout\nmetadata: {name: x}\n": "did you mean Rollout?",
+		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",
+	} {
+		r := checked(t, "v1.8.2", good+text)
+		if len(r.Findings) != 1 || r.Findings[0].Situation != findings.Unchecked || !strings.Contains(r.Findings[0].Harms[0].End, want) {
+			t.Errorf("%s\n%+v, want %s", text, r.Findings, want)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// A hazard is a situation of Kubernetes' own workloads. A scenario answers here too, and says
+// whether a remedy heals.
+type hazard struct {
+	Situation
+	// asks says whether there is anything to ask about, and what brings it to a size that the
+	// scenario takes.
+	asks     func(owned) (sets []string, is bool)
+	remedies []remedy
+}
+
+// A remedy is an edit of the field that a parameter comes from.
+type remedy struct {
+	param, do string
+	set       []string
+}
+
+var hazards = []hazard{
+	{
+		Situation{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.Gap}}, owned.restart,
+		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
+	},
+	{
+		Situation{
+			ID: "drain", When: "a node with its pods is drained", Scenario: "eviction", Set: []string{"evictions=1"},
+			Ends: []End{{Claim: "answers", Value: "201", Else: "no pod is ever evicted"}},
+		}, owned.drain,
+		[]remedy{
+			{"replicas", "make it 2", []string{"replicas=2"}},
+			{"limit", "put maxUnavailable: 1 in its place", []string{"budget=maxUnavailable", "limit=1"}},
+			{"budgets", "let one budget select them", []string{"budgets=1"}},
+		},
+	},
+	{
+		Situation{ID: "apply", When: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, owned.apply,
+		[]remedy{{"replicas", "delete it, at a quiet hour: the first apply without it leaves 1 replica", []string{"field=absent"}}},
+	},
+}
+
+// restart: pods that may all be unavailable go as one does.
+func (o owned) restart() ([]string, bool) {
+	if o.GetKind() != "Deployment" || o.number("replicas") == 1 {
+		return nil, o.GetKind() == "Deployment"
+	}
+	d := workload.DefaultDeployment(1)
+	_, err := o.Fill(&d, func(string) bool { return false })
+	least, _ := d.Fences()
+	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && least <= 0
+}
+
+// drain: a budget counts all pods that it selects. From a hundred on, percentages round alike.
+func (o owned) drain() ([]string, bool) {
+	beyond := max(0, o.budgeted-100)
+	sets := []string{fmt.Sprint("replicas=", o.budgeted-beyond), fmt.Sprint("budgets=", min(2, o.number("budgets")))}
+	if least := o.number("limit"); least > 0 && o.Text("budget") == "minAvailable" {
+		sets = append(sets, fmt.Sprint("limit=", max(0, least-beyond)))
+	}
+	return sets, o.Values["limit"] != nil
+}
+
+// apply: what counts is the share of the pods that is left.
+func (o owned) apply() (sets []string, is bool) {
+	const takes = 500
+	most := max(takes, o.number("maxReplicas"), o.number("replicas"))
+	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
+		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.number(param)*takes/most)))
+	}
+	return sets, o.Values["maxReplicas"] != nil && o.Values["field"] == nil
+}
+
+const stopping = "stop"
+
+// sleeps finds them in a command.
+var sleeps = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
+
+// cutShort is the one finding that no scenario plays: the grace period begins before the preStop
+// hook, and once it is over the kubelet leaves a program 2 s (minimumGracePeriodInSeconds).
+func cutShort(pod corev1.PodSpec) (findings.Finding, bool) {
+	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+	for i, c := range pod.Containers {
+		seconds := sleepOf(ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{}))
+		if seconds == 0 || seconds < grace {
+			continue
+		}
+		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
+		return findings.Finding{
+			Situation: stopping, When: "a pod is stopped",
+			Harms: []findings.Harm{{End: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM", grace)}},
+			Edit:  &findings.Edit{Field: field, At: field, Now: fmt.Sprintf("a sleep of %d s", seconds), Do: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
+		}, true
+	}
+	return findings.Finding{}, false
+}
+
+func sleepOf(hook corev1.LifecycleHandler) (seconds int64) {
+	if hook.Sleep != nil {
+		return hook.Sleep.Seconds
+	}
+	for _, m := range sleeps.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
+		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
+		seconds += int64(d.Seconds())
+	}
+	return seconds
+}

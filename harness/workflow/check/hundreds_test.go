@@ -1,0 +1,42 @@
+package check_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+)
+
+// TestThreeHundredServicesByCause: 224 inherit the steps of the example's chart, and 76 have their own.
+func TestThreeHundredServicesByCause(t *testing.T) {
+	t.Parallel()
+	dir, n := t.TempDir(), 0
+	err := os.CopyFS(filepath.Join(dir, "base"), os.DirFS("../../../manifests/fleet/base"))
+	for _, some := range []struct {
+		services int
+		values   string
+	}{
+		{180, "replicas: 20"}, {13, "replicas: 40"}, {1, "autoscaling: {min: 20, max: 360}"},
+		{10, "replicas: 1"}, {10, "replicas: 1\ncanary: {minPodsPerReplicaSet: 1}"}, {10, "replicas: 1\ncanary: {minPodsPerReplicaSet: 0}"},
+		{40, "replicas: 6\ncanary: {steps: [{setWeight: 100}]}"},
+		{16, "replicas: 12\ncanary: {steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]}"},
+		{20, "replicas: 8\ncanary: {steps: []}"},
+	} {
+		for range some.services {
+			n++
+			err = errors.Join(err, os.WriteFile(filepath.Join(dir, fmt.Sprintf("s%03d.yaml", n)), []byte("tag: v1\n"+some.values), 0o644))
+		}
+	}
+	var text strings.Builder
+	r := checkedAt(t, "v1.8.2", render.Options{Dir: dir, Values: []string{"{release}.yaml"}}, "base")
+	if err := errors.Join(err, report.Check(&text, r, report.TextOptions{})); err != nil {
+		t.Fatal(err)
+	}
+	golden.Check(t, "hundreds.txt", []byte(text.String()))
+}

@@ -1,0 +1,148 @@
+package check
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"sync"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+)
+
+// A specimen is a Rollout without what makes no difference to any situation: names, pods,
+// analyses. It stands for all that are equal then.
+type specimen struct {
+	spec v1alpha1.RolloutSpec
+	key  string
+	read func() (*rolloutspec.Reading, error)
+}
+
+// specimenOf a Rollout, and its replicas. The error says why the API does not take it for one.
+func specimenOf(ro manifest.Object) (of *specimen, replicas int, err error) {
+	var typed v1alpha1.Rollout
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed); err != nil {
+		return nil, 0, err
+	}
+	replicas = 1
+	if n := typed.Spec.Replicas; n != nil {
+		replicas = int(*n)
+	}
+	spec := bare(typed.Spec)
+	if c := typed.Spec.Strategy.Canary; c != nil && c.TrafficRouting != nil {
+		spec.Strategy.Canary.TrafficRouting = bareRouting(*c.TrafficRouting, len(manifest.Routers(ro)))
+	}
+	return newSpecimen(spec), replicas, nil
+}
+
+func newSpecimen(spec v1alpha1.RolloutSpec) *specimen {
+	key, err := json.Marshal(spec)
+	if err != nil {
+		panic(err) // was read from JSON
+	}
+	return &specimen{spec: spec, key: string(key), read: sync.OnceValues(func() (*rolloutspec.Reading, error) { return reading(spec) })}
+}
+
+// reading is a specimen as scenarios take it.
+func reading(spec v1alpha1.RolloutSpec) (*rolloutspec.Reading, error) {
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"}, ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return rolloutspec.Read(&manifest.Fleet{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
+}
+
+// anyName is in the place of names.
+const anyName = "any"
+
+// bare takes off a spec what no situation depends on.
+func bare(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
+	labels := map[string]string{"app": anyName}
+	out := v1alpha1.RolloutSpec{
+		Selector:                &metav1.LabelSelector{MatchLabels: labels},
+		Template:                corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: anyName}}}},
+		RollbackWindow:          spec.RollbackWindow,
+		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
+		ProgressDeadlineAbort:   spec.ProgressDeadlineAbort,
+	}
+	if c := spec.Strategy.Canary; c != nil {
+		out.Strategy.Canary = bareCanary(*c)
+	}
+	if b := spec.Strategy.BlueGreen; b != nil {
+		out.Strategy.BlueGreen = &v1alpha1.BlueGreenStrategy{
+			ActiveService: named(b.ActiveService, "active"), PreviewService: named(b.PreviewService, "preview"),
+			PreviewReplicaCount: b.PreviewReplicaCount, AutoPromotionEnabled: b.AutoPromotionEnabled, AutoPromotionSeconds: b.AutoPromotionSeconds,
+			ScaleDownDelaySeconds: b.ScaleDownDelaySeconds, AbortScaleDownDelaySeconds: b.AbortScaleDownDelaySeconds,
+		}
+	}
+	return out
+}
+
+func bareCanary(c v1alpha1.CanaryStrategy) *v1alpha1.CanaryStrategy {
+	out := c
+	out.CanaryService, out.StableService = named(c.CanaryService, "canary"), named(c.StableService, "stable")
+	out.Analysis, out.AntiAffinity, out.CanaryMetadata, out.StableMetadata, out.ScaleDownDelayRevisionLimit = nil, nil, nil, nil, nil
+	out.Steps = make([]v1alpha1.CanaryStep, len(c.Steps))
+	for i, step := range c.Steps {
+		out.Steps[i] = bareStep(step)
+	}
+	return &out
+}
+
+// bareStep leaves of steps that only refer to something that they are there.
+func bareStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
+	switch {
+	case step.Analysis != nil:
+		step.Analysis = &v1alpha1.RolloutAnalysis{}
+	case step.Experiment != nil:
+		step.Experiment = &v1alpha1.RolloutExperimentStep{}
+	case step.SetHeaderRoute != nil:
+		step.SetHeaderRoute = &v1alpha1.SetHeaderRoute{}
+	case step.SetMirrorRoute != nil:
+		step.SetMirrorRoute = &v1alpha1.SetMirrorRoute{}
+	case step.Plugin != nil:
+		step.Plugin = &v1alpha1.PluginStep{Name: anyName}
+	}
+	return step
+}
+
+// bareRouting replaces names, and the one router that is not Istio: the model knows no more
+// of them than their weights.
+func bareRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.RolloutTrafficRouting {
+	t.ManagedRoutes = nil
+	if t.Istio == nil {
+		if known := !reflect.DeepEqual(t, v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight}); known && routers == 1 {
+			return &v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight, Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: anyName}}
+		}
+		return &t // the model says what is wrong with it
+	}
+	istio := &v1alpha1.IstioTrafficRouting{}
+	for i, vs := range rolloutspec.VirtualServices(t.Istio) {
+		vs.Name = fmt.Sprintf("%s-%d", anyName, i)
+		if len(vs.Routes) > 0 {
+			vs.Routes = []string{anyName}
+		}
+		istio.VirtualServices = append(istio.VirtualServices, vs)
+	}
+	if t.Istio.DestinationRule != nil {
+		istio.DestinationRule = &v1alpha1.IstioDestinationRule{Name: anyName, CanarySubsetName: "canary", StableSubsetName: "stable"}
+	}
+	t.Istio = istio
+	return &t
+}
+
+// named is another name where there is one.
+func named(name, other string) string {
+	if name == "" {
+		return ""
+	}
+	return other
+}

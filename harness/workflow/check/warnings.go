@@ -1,0 +1,30 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// warnings returns the unknown and duplicated fields of workloads, autoscalers and
+// PodDisruptionBudgets. Objects that share a line of a chart share one warning.
+func (w *writer) warnings(f *manifest.Fleet) []findings.Warning {
+	objects := slices.Concat(f.Rollouts, f.Twins, f.Workloads, f.Companions)
+	found := make([][]findings.Warning, len(objects))
+	each(len(objects), func(i int) {
+		for _, field := range objects[i].FieldWarnings() {
+			at := w.Origin(objects[i], field.Field)
+			found[i] = append(found[i], findings.Warning{Place: findings.Place{File: at.File, Line: max(at.Line, 1)}, Text: fmt.Sprintf("%s: %s", objects[i].GetKind(), field.Text)})
+		}
+	})
+	var out []findings.Warning
+	reported := map[findings.Warning]bool{}
+	for _, warning := range slices.Concat(found...) {
+		if !reported[warning] {
+			reported[warning], out = true, append(out, warning)
+		}
+	}
+	return out
+}

@@ -1,0 +1,96 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"k8s.io/utils/clock"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Rollouts is Argo Rollouts for a cluster to play with.
+type Rollouts struct {
+	Builder *toolchain.Builder
+	Clock   clock.Clock
+	// Root is the directory of an embedded cluster's root, whose clean-up finds the
+	// controller by it.
+	Root string
+	// Parts have the controller.
+	Parts Parts
+}
+
+// Accompany installs the CRDs and starts the controller, which outlives this program as
+// the cluster does, and goes with it.
+func (r Rollouts) Accompany(ctx context.Context, c cluster.Cluster) error {
+	artifact, ok := r.Parts[scenario.ArgoRollouts]
+	if !ok {
+		return errors.New("the controller of Argo Rollouts was not built")
+	}
+	var err error
+	if loader, pods := c.(cluster.ImageLoader); pods {
+		err = r.inPod(ctx, c, loader, artifact)
+	} else {
+		err = r.asProcess(ctx, c, artifact)
+	}
+	if err != nil {
+		return fmt.Errorf("argo-rollouts %s: %w", artifact.Version, err)
+	}
+	return nil
+}
+
+func (r Rollouts) asProcess(ctx context.Context, c cluster.Cluster, artifact toolchain.Artifact) error {
+	host, ok := c.(cluster.Host)
+	if !ok {
+		return fmt.Errorf("provider %s cannot run controllers as processes", c.Provider())
+	}
+	binary, err := artifact.Path("rollouts-controller")
+	if err != nil {
+		return err
+	}
+	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.Assets); err != nil {
+		return err
+	}
+	ports, err := host.ReservePorts(2)
+	if err != nil {
+		return err
+	}
+	owner, err := process.Self()
+	if err != nil {
+		return err
+	}
+	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), Root: r.Root, Owner: owner}})
+	_, err = argorollouts.Start(ctx, sup, argorollouts.Config{
+		Binary: binary, Version: artifact.Version, Kubeconfig: c.Kubeconfig(), LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1],
+		Clock: r.Clock, Detached: true,
+	})
+	return errors.Join(err, sup.Close(context.WithoutCancel(ctx)))
+}
+
+// inPod runs the controller for the namespace default: upstream's manifests give it the
+// rights of one.
+func (r Rollouts) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
+	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.User})
+	if err != nil {
+		return err
+	}
+	if err := loader.LoadImages(ctx, image.Path); err != nil {
+		return err
+	}
+	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.Assets); err != nil {
+		return err
+	}
+	deployed, err := argorollouts.Deploy(ctx, argorollouts.DeployConfig{
+		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, Watch: "default", Image: image.Ref, Assets: artifact.Assets, Version: artifact.Version,
+	})
+	if err != nil {
+		return err
+	}
+	deployed.Release()
+	return nil
+}

@@ -1,0 +1,158 @@
+//go:build linux
+
+package engine_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// drillNamespace is where a run that has a cluster of its own has its workload.
+const drillNamespace = "drill"
+
+// frozen does something to a cluster while one of its processes stands still for a time.
+func frozen(name string, long time.Duration, meddle func(context.Context, cluster.Cluster) error) func(context.Context, cluster.Cluster) error {
+	return func(ctx context.Context, c cluster.Cluster) error {
+		if err := sendTo(c, name, syscall.SIGSTOP); err != nil {
+			return err
+		}
+		meddled := make(chan error, 1)
+		go func() { meddled <- meddle(ctx, c) }() // a server that stands still answers afterwards
+		select {
+		case <-time.After(long):
+		case <-ctx.Done():
+		}
+		return errors.Join(sendTo(c, name, syscall.SIGCONT), <-meddled)
+	}
+}
+
+// scaleUp is a change that Argo Rollouts has to follow.
+func scaleUp(ctx context.Context, c cluster.Cluster) error {
+	client, err := dynamic.NewForConfig(c.RESTConfig())
+	if err != nil {
+		return err
+	}
+	_, err = client.Resource(v1alpha1.RolloutGVR).Namespace(drillNamespace).
+		Patch(ctx, runner.Name, types.MergePatchType, []byte(`{"spec":{"replicas":3}}`), metav1.PatchOptions{})
+	return err
+}
+
+// losePod is a loss that the controller manager has to make good.
+func losePod(ctx context.Context, c cluster.Cluster) error {
+	kube, err := kubernetes.NewForConfig(c.RESTConfig())
+	if err != nil {
+		return err
+	}
+	pods := kube.CoreV1().Pods(drillNamespace)
+	list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: driver.VersionLabel + "=" + runner.V1})
+	if err != nil || len(list.Items) == 0 {
+		return fmt.Errorf("%d pods of v1: %w", len(list.Items), err)
+	}
+	return pods.Delete(ctx, list.Items[0].Name, metav1.DeleteOptions{})
+}
+
+// While a part stands still, nothing moves that it would move: a quiet period in which
+// something was to move must not end green, however short it is.
+func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
+	t.Parallel()
+	for part, meddle := range map[string]func(context.Context, cluster.Cluster) error{
+		argorollouts.Name: scaleUp, cluster.APIServer: scaleUp, "etcd": scaleUp, cluster.ControllerManager: losePod,
+	} {
+		for _, quiet := range []time.Duration{2 * time.Second, 10 * time.Second} {
+			t.Run(fmt.Sprintf("%s for %s", part, quiet), func(t *testing.T) {
+				if part != argorollouts.Name {
+					tier.Long.Need(t)
+				}
+				if quiet > 2*time.Second {
+					tier.Wide.Need(t)
+				}
+				t.Parallel()
+				r := newRig(t, "quiet="+quiet.String())
+				r.Disturb = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet, Do: frozen(part, quiet+time.Second, meddle)}}
+				v := r.judged().Run.Verdict
+				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.Held {
+					t.Errorf("%s, and the claim is %s: %s", v.Outcome, claim.Status, claim.Observed)
+				}
+			})
+		}
+	}
+}
+
+func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
+	tier.Long.Need(t)
+	t.Parallel()
+	r := newRig(t)
+	r.Disturb = []engine.Disturbance{{Name: "freeze", Step: runner.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
+		return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
+	}}}
+	v := r.judged().Run.Verdict
+	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.Undecided || !strings.HasPrefix(claim.Why, cluster.ControllerManager+" gave no sign of life") {
+		t.Errorf("%s: %+v", v.Outcome, claim)
+	}
+}
+
+// A controller that takes longer for a pass than the ramp for a pod goes as predicted.
+func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
+	tier.Long.Need(t)
+	t.Parallel()
+	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
+	r.Disturb = []engine.Disturbance{{Name: "hesitate", Step: rollouts.LegRollback, Do: func(ctx context.Context, c cluster.Cluster) error {
+		if err := awaitSize(ctx, c, 2); err != nil {
+			return err
+		}
+		return frozen(argorollouts.Name, time.Second, func(context.Context, cluster.Cluster) error { return nil })(ctx, c)
+	}}}
+	wantPass(t, r.judged())
+}
+
+// awaitSize waits until so many pods of v1 are wanted.
+func awaitSize(ctx context.Context, c cluster.Cluster, size int32) error {
+	kube, err := kubernetes.NewForConfig(c.RESTConfig())
+	if err != nil {
+		return err
+	}
+	changes, err := kube.AppsV1().ReplicaSets(drillNamespace).Watch(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	defer changes.Stop()
+	for change := range changes.ResultChan() {
+		set, ok := change.Object.(*appsv1.ReplicaSet)
+		if ok && set.Spec.Template.Labels[driver.VersionLabel] == runner.V1 && *set.Spec.Replicas == size {
+			return nil
+		}
+	}
+	return errors.New("the watch ended")
+}
+
+func claimOf(t *testing.T, v judge.Verdict, id string) judge.ClaimResult {
+	t.Helper()
+	for _, c := range v.Claims {
+		if c.ID == id {
+			return c
+		}
+	}
+	t.Fatalf("no claim %s", id)
+	return judge.ClaimResult{}
+}

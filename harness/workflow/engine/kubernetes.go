@@ -1,0 +1,38 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// kubernetes is the control plane of a run whose script replaces parts of it.
+type kubernetes struct {
+	run     *run
+	cluster cluster.ComponentReplacer
+}
+
+var _ driver.Kubernetes = (*kubernetes)(nil)
+
+// newKubernetes is nil where the script leaves the control plane as it is.
+func (r *run) newKubernetes() (driver.Kubernetes, error) {
+	if !r.upgrades(scenario.Kubernetes) {
+		return nil, nil
+	}
+	c, ok := r.cluster.(cluster.ComponentReplacer)
+	if !ok {
+		return nil, fmt.Errorf("provider %s cannot replace parts of the control plane", r.cell.Provider)
+	}
+	return &kubernetes{r, c}, nil
+}
+
+func (k *kubernetes) Replace(ctx context.Context, part, version string) error {
+	binary, err := k.run.parts.Path(partOf(k.run.cell, scenario.Kubernetes, version), part)
+	if err != nil {
+		return err
+	}
+	return k.cluster.ReplaceComponent(ctx, part, binary)
+}

@@ -1,0 +1,218 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/atomicfile"
+	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/results"
+)
+
+// Files of a run directory.
+const (
+	RecordingFile = "recording.jsonl.zst"
+	PlanFile      = "plan.json"
+	VerdictFile   = "verdict.json"
+	HTMLFile      = "report.html"
+	JUnitFile     = "junit.xml"
+	LogDir        = "logs"
+	latestLink    = "latest"
+)
+
+// Size limits of stored results.
+const (
+	// MaxJSONSize applies to plan.json, verdict.json and campaign.json.
+	MaxJSONSize = 256 * bounded.MiB
+	// MaxFileSize applies to a compressed recording and to each log file.
+	MaxFileSize = bounded.GiB
+)
+
+// TimeFormat begins the names of directories, in UTC, so that they sort by time.
+const TimeFormat = "20060102T150405Z"
+
+// RunDir is the directory of one run.
+type RunDir string
+
+// File is the path of a file in the directory.
+func (d RunDir) File(name string) string { return filepath.Join(string(d), name) }
+
+// openRecording opens the run's recording. Away from a checkout, some of results/baselines
+// are in the program.
+func (d RunDir) openRecording() (fs.File, error) {
+	f, err := bounded.Open(d.File(RecordingFile), MaxFileSize)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return f, err
+	}
+	if carried, missing := results.Open(d.File(RecordingFile)); missing == nil {
+		return carried, nil
+	}
+	return nil, err
+}
+
+// RunsDir holds the directories of runs below that of the results.
+const RunsDir = "runs"
+
+// RunPlan is plan.json: what a run is one repetition of.
+type RunPlan struct {
+	// Campaign is the id of the campaign that the run belongs to, if it does.
+	Campaign   string `json:"campaign,omitempty"`
+	Repetition int    `json:"repetition"`
+	plan.Cell
+}
+
+// NewRunDir makes results/runs/<utc>-<drill>-<cell>-<n>. Two runs that begin in
+// the same second get different directories. plan.json is written at once, so
+// that even a run that dies says what it was.
+func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
+	runs := filepath.Join(results, RunsDir)
+	if err := os.MkdirAll(runs, 0o755); err != nil {
+		return "", fmt.Errorf("making the results directory: %w", err)
+	}
+	base := fmt.Sprintf("%s-%s-%d", now.UTC().Format(TimeFormat), slug(p.Cell), p.Repetition)
+	for n := 1; ; n++ {
+		path := filepath.Join(runs, base)
+		if n > 1 {
+			path = fmt.Sprintf("%s.%d", path, n)
+		}
+		err := os.Mkdir(path, 0o755)
+		if errors.Is(err, fs.ErrExist) {
+			continue
+		}
+		if err != nil {
+			return "", fmt.Errorf("making the run directory: %w", err)
+		}
+		dir := RunDir(path)
+		return dir, dir.writePlan(p)
+	}
+}
+
+// slug keeps run directories readable: the drill, then what tells the cell apart.
+func slug(c plan.Cell) string {
+	const longest = 120
+	s := c.Slug()
+	if !strings.HasPrefix(s, c.Drill) {
+		s = plan.Cell{Name: c.Drill}.Slug() + "-" + s // a stored drill name must not form a path
+	}
+	return strings.TrimRight(s[:min(len(s), longest)], "-.")
+}
+
+// CopyRun makes a run directory with the recording and the logs of a run from another machine. The
+// caller writes the reports. After an error, nothing is left of the directory.
+func CopyRun(ctx context.Context, from RunDir, results string, p RunPlan, now time.Time) (RunDir, error) {
+	dir, err := NewRunDir(results, p, now)
+	if err == nil {
+		err = copyFile(ctx, from.File(RecordingFile), dir.File(RecordingFile))
+	}
+	if err == nil {
+		err = copyLogs(ctx, from.File(LogDir), dir.File(LogDir))
+	}
+	if err != nil {
+		return "", errors.Join(fmt.Errorf("copying the run %s: %w", from, err), os.RemoveAll(string(dir)))
+	}
+	return dir, nil
+}
+
+// copyLogs copies the regular files below from, if it exists. It skips symbolic links, which could
+// pull unrelated files into the results, and files above the size limit.
+func copyLogs(ctx context.Context, from, to string) error {
+	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
+		target := filepath.Join(to, strings.TrimPrefix(path, from))
+		switch {
+		case err != nil:
+		case entry.IsDir():
+			err = os.MkdirAll(target, 0o755)
+		case entry.Type().IsRegular() && path != from:
+			err = copyFile(ctx, path, target)
+		}
+		if errors.Is(err, bounded.ErrTooLarge) || path == from && errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// copyFile copies a file in chunks, so that it stops promptly when ctx ends.
+func copyFile(ctx context.Context, from, to string) error {
+	in, err := bounded.Open(from, MaxFileSize)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	for err == nil {
+		if err = ctx.Err(); err == nil {
+			_, err = io.CopyN(out, in, int64(16*bounded.MiB))
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
+}
+
+func (d RunDir) writePlan(p RunPlan) error {
+	raw, err := json.MarshalIndent(p, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.WriteFile(d.File(PlanFile), append(raw, '\n')); err != nil {
+		return fmt.Errorf("the run's plan: %w", err)
+	}
+	return os.MkdirAll(d.File(LogDir), 0o755)
+}
+
+// Plan reads plan.json.
+func (d RunDir) Plan() (RunPlan, error) {
+	var p RunPlan
+	raw, err := bounded.ReadFile(d.File(PlanFile), MaxJSONSize)
+	if err != nil {
+		return p, err
+	}
+	if err := json.Unmarshal(raw, &p); err != nil {
+		return p, fmt.Errorf("%s: %w", d.File(PlanFile), err)
+	}
+	return p, nil
+}
+
+// LinkLatest points results/runs/latest to the directory. The link is replaced
+// in one step, so a second run beside this one never sees it missing.
+func (d RunDir) LinkLatest() error {
+	runs := filepath.Dir(string(d))
+	temp := filepath.Join(runs, fmt.Sprintf(".latest-%d-%s", os.Getpid(), filepath.Base(string(d))))
+	if err := os.Symlink(filepath.Base(string(d)), temp); err != nil {
+		return fmt.Errorf("linking the latest run: %w", err)
+	}
+	if err := os.Rename(temp, filepath.Join(runs, latestLink)); err != nil {
+		_ = os.Remove(temp)
+		return fmt.Errorf("linking the latest run: %w", err)
+	}
+	return nil
+}
+
+// ReadHeader reads what a run directory's recording says of itself, and no more.
+func ReadHeader(dir RunDir) (recording.Header, error) {
+	f, err := dir.openRecording()
+	if err != nil {
+		return recording.Header{}, fmt.Errorf("no recording in %s: %w", dir, err)
+	}
+	defer f.Close()
+	h, err := recording.ReadHeader(f)
+	if err != nil {
+		return h, fmt.Errorf("%s: %w", dir.File(RecordingFile), err)
+	}
+	return h, nil
+}

@@ -1,0 +1,350 @@
+package importer_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/harness/workflow/importer"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/istiod/connections"
+)
+
+const (
+	baselines = "../../../results/baselines/"
+	rollback  = baselines + "rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
+	incident  = baselines + "istiod-incident/istiod-mass-eviction-the-usual-limit-1"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func files(texts ...string) []importer.File {
+	var out []importer.File
+	for i, text := range texts {
+		out = append(out, importer.File{Name: string(rune('a' + i)), Text: []byte(text)})
+	}
+	return out
+}
+
+func imported(t *testing.T, known importer.Known, texts ...string) judge.Verdict {
+	t.Helper()
+	h, recorded, err := importer.Record(files(texts...), known, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).Adopt(plan.Cell{Name: h.Cell}, 1, recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out.Run.Verdict
+}
+
+// answers are those of claims and guards by their ids.
+func answers(v judge.Verdict) map[string]judge.Status {
+	out := map[string]judge.Status{}
+	for _, c := range v.Claims {
+		out[c.ID] = c.Status
+	}
+	for _, g := range v.Guards {
+		out["guard "+g.ID] = g.Status
+	}
+	return out
+}
+
+func weights(v judge.Verdict) string {
+	if i := slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == "weights" }); i >= 0 {
+		return v.Claims[i].Observed
+	}
+	return ""
+}
+
+// eachRun gives the recordings that fit patterns, as they are judged.
+func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.Run), patterns ...string) {
+	for _, pattern := range patterns {
+		dirs := must(filepath.Glob(baselines + pattern))
+		if len(dirs) == 0 {
+			t.Fatalf("no recording is %s", pattern)
+		}
+		for _, dir := range enginetest.Sample(dirs) {
+			t.Run(filepath.Base(dir), func(t *testing.T) {
+				t.Parallel()
+				do(t, dir, must(engine.Judge(engine.RunDir(dir), engine.Prediction)))
+			})
+		}
+	}
+}
+
+// exported are the gauges of a run, read every 15 s, as Grafana and as Prometheus give them.
+func exported(r report.Run, phase time.Duration) (csv, matrix string) {
+	in, _ := r.Set.Resolve(series.Window{From: connections.StepSteady, To: connections.StepWatch})
+	csv = `"Time"`
+	for _, replica := range r.Set.Fleet.Replicas {
+		csv += fmt.Sprintf(`,"{pod=""%s""}"`, replica.Name)
+	}
+	values := map[string][][2]any{}
+	for at := in.From + phase; at <= in.To; at += 15 * time.Second {
+		millis := r.Header.Base.Add(at).UnixMilli()
+		csv += fmt.Sprintf("\r\n%d", millis)
+		for _, replica := range r.Set.Fleet.Replicas {
+			if csv += ","; slices.ContainsFunc(replica.Ready, func(in series.Interval) bool { return in.Contains(at) }) {
+				p, _ := must(r.Set.Get(series.ConnectionsToName(replica.Name))).At(at)
+				csv, values[replica.Name] = csv+p.Value.String(), append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
+			}
+		}
+	}
+	var result []any
+	for pod, all := range values {
+		result = append(result, map[string]any{"metric": map[string]string{"pod": pod}, "values": all})
+	}
+	return csv, fmt.Sprintf(`{"status":"success","data":{"resultType":"matrix","result":%s}}`, must(json.Marshal(result)))
+}
+
+func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
+	t.Parallel()
+	step := 9 * time.Second // each phase plays the model 2,000 times
+	if tier.Wide.Wanted() {
+		step = 3 * time.Second
+	}
+	eachRun(t, func(t *testing.T, _ string, own report.Run) {
+		var f connections.Fleet
+		must(0, json.Unmarshal(own.Header.Params, &f))
+		known := importer.Known{ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit}
+		for phase := time.Duration(0); phase < 15*time.Second; phase += step {
+			csv, matrix := exported(own, phase)
+			v := imported(t, known, csv)
+			got, want := answers(v), answers(own.Verdict)
+			if other := answers(imported(t, known, matrix)); !maps.Equal(got, other) {
+				t.Errorf("from %s on: Grafana's shape gives %v, and Prometheus' %v", phase, got, other)
+			}
+			for id, status := range want {
+				if _, asked := got[id]; asked && got[id] != status {
+					t.Errorf("from %s on: %s is %s, and in the recording %s: %v", phase, id, got[id], status, v.Reasons)
+				} else if !asked && !strings.Contains(strings.Join(v.Notes, "\n"), id) {
+					t.Errorf("from %s on: %s is neither answered nor listed", phase, id)
+				}
+			}
+		}
+	}, "istiod-incident/*", "istiod/*eviction*", "istiod/*scale-out*")
+}
+
+// still is a fleet whose gauges do not move for an hour.
+func still(row string) string {
+	text := "Time,a,b,c\n"
+	for minute := range 60 {
+		text += fmt.Sprintf("2026-03-01 14:%02d:00,%s\n", minute, row)
+	}
+	return text
+}
+
+func TestWhatGaugesAnswer(t *testing.T) {
+	t.Parallel()
+	csv, _ := exported(must(engine.Judge(incident, engine.Prediction)), 0)
+	type are = map[string]judge.Status
+	const hottest = "guard " + connections.HottestGuard
+	for name, c := range map[string]struct {
+		text string
+		age  time.Duration
+		want are
+	}{
+		"the incident":         {csv, time.Minute, are{"spread": judge.Held, hottest: judge.Broken}},
+		"with another age":     {csv, 30 * time.Minute, are{"spread": judge.Broken, hottest: judge.Broken}},
+		"with no age":          {csv, 0, are{hottest: judge.Broken}},
+		"even":                 {still("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"for Excel":            {"sep=;\r\n" + strings.ReplaceAll(still("100,104,95"), ",", ";"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"a scrape that failed": {strings.Replace(still("100,104,95"), "30:00,100", "30:00,", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"with a total":         {strings.Replace(still("100,104,204"), ",c", ",Total", 1), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"an hour that lacks":   {strings.ReplaceAll(still("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
+		"proxies that stick":   {still("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
+	} {
+		if v := imported(t, importer.Known{ConnectionAge: c.age}, c.text); !maps.Equal(answers(v), c.want) {
+			t.Errorf("%s: %v, want %v: %v", name, answers(v), c.want, v.Reasons)
+		}
+	}
+}
+
+// logOf is the controller's log in a recording, and what its owner would know.
+func logOf(t *testing.T, dir string) ([]string, importer.Known) {
+	tape := enginetest.Load(t, dir)
+	var lines []string
+	for _, f := range tape.Facts {
+		if f.Log != nil && f.Log.Component == "argo-rollouts" {
+			lines = append(lines, f.Log.Line)
+		}
+	}
+	known := importer.Known{Rollout: &rollout.Params{AbortDelay: -1}}
+	must(0, json.Unmarshal(tape.Header.Params, known.Rollout))
+	return lines, known
+}
+
+func TestALogGivesTheWeightsOfItsRollback(t *testing.T) {
+	t.Parallel()
+	eachRun(t, func(t *testing.T, dir string, own report.Run) {
+		lines, known := logOf(t, dir)
+		v := imported(t, known, strings.Join(lines, "\n"))
+		if v.Outcome != judge.Pass || weights(v) != weights(own.Verdict) || answers(v)["guard overload"] != answers(own.Verdict)["guard overload"] {
+			t.Errorf("%s with %q and %v, and the recording has %q: %v %v", v.Outcome, weights(v), answers(v), weights(own.Verdict), v.Reasons, v.Notes)
+		}
+	}, "rollback-versions/rollback-window-argo*")
+}
+
+func TestNoLogOfAControllerThatDidAsPredictedIsRed(t *testing.T) {
+	t.Parallel()
+	eachRun(t, func(t *testing.T, dir string, own report.Run) {
+		lines, known := logOf(t, dir)
+		v := imported(t, known, strings.Join(lines, "\n"))
+		if v.Outcome == judge.Fail || answers(v)["guard overload"] == judge.Broken && answers(own.Verdict)["guard overload"] == judge.Held {
+			t.Error(answers(v), v.Reasons, v.Notes)
+		}
+	}, "rollback-[cer]*/*", "rollouts-catalogue-?/canary-[ap][br][o][rm]*", "rollouts-catalogue-?/canary-s*")
+}
+
+func TestLogsAsPeopleHaveThem(t *testing.T) {
+	t.Parallel()
+	lines, known := logOf(t, rollback)
+	text := func(line string) (out string) {
+		var fields map[string]any
+		_ = json.Unmarshal([]byte(line), &fields) // lines of libraries are no JSON
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			out += fmt.Sprintf("%s=%q ", name, fmt.Sprint(fields[name]))
+		}
+		return out
+	}
+	for name, shape := range map[string]func(i int) string{
+		"text":             func(i int) string { return text(lines[i]) + "\r" },
+		"kubectl --prefix": func(i int) string { return "[pod/a/b] 2026-03-01T14:00:00.1Z " + lines[i] },
+		"Loki, newest first": func(i int) string {
+			return string(must(json.Marshal(map[string]string{"line": text(lines[len(lines)-1-i])})))
+		},
+	} {
+		var all strings.Builder
+		for i := range lines {
+			all.WriteString(shape(i) + "\n")
+		}
+		if v := imported(t, known, all.String()); v.Outcome != judge.Pass || weights(v) != "0 → 100 → 0" || *v.Guards[0].Worst != 20 {
+			t.Errorf("%s: %s with %q, %+v", name, v.Outcome, weights(v), v.Guards)
+		}
+	}
+	whole := strings.Join(lines, "\n")
+	if v := imported(t, known, strings.ReplaceAll(whole, "{Weight:100,", "{Weight:70,")); v.Outcome != judge.Fail {
+		t.Errorf("another weight is %s", v.Outcome)
+	}
+	if v := imported(t, known, string(must(json.MarshalIndent(lines, "", " ")))); weights(v) != "0 → 100 → 0" {
+		t.Errorf("an array has %q", weights(v))
+	}
+	holed := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`New weights: \S+Canary:\w+\{Weight:100`).MatchString)
+	if v := imported(t, known, strings.Join(holed, "\n")); len(answers(v)) > 0 {
+		t.Errorf("a log that lacks a weight answers %v", answers(v))
+	}
+	if v := imported(t, importer.Known{}, whole); v.Outcome != judge.Undecided || !strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
+		t.Errorf("without a manifest: %s, %v", v.Outcome, v.Notes)
+	}
+}
+
+// watched is what kubectl prints of some kinds, a file each.
+func watched(tape *enginetest.Tape, events bool, kinds ...string) []string {
+	out := make([]string, len(kinds))
+	for i, kind := range kinds {
+		var text strings.Builder
+		for _, f := range tape.Facts {
+			if f.Object == nil || !strings.HasPrefix(f.Object.Resource, strings.ToLower(kind)+"s") {
+				continue
+			}
+			var o map[string]any
+			must(0, json.Unmarshal(f.Object.Body, &o))
+			if o["kind"] = kind; events {
+				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change), string(recording.Listed), "added", 1)), "object": o}
+			}
+			text.Write(must(json.MarshalIndent(o, "", "    ")))
+		}
+		out[i] = text.String()
+	}
+	return slices.DeleteFunc(out, func(text string) bool { return text == "" })
+}
+
+func TestAWatchByKubectlIsJudgedAsOneOfOurs(t *testing.T) {
+	t.Parallel()
+	eachRun(t, func(t *testing.T, dir string, own report.Run) {
+		tape, known := enginetest.Load(t, dir), importer.Known{Version: own.Header.ModelVersions()["argo-rollouts"]}
+		v := imported(t, known, watched(tape, true, "Rollout", "ReplicaSet", "Service", "VirtualService", "DestinationRule")...)
+		if v.Outcome != judge.Pass || answers(v)["guard overload"] != answers(own.Verdict)["guard overload"] {
+			t.Errorf("%s, %v: %v", v.Outcome, answers(v), v.Reasons)
+		}
+		cut := watched(tape, true, "Rollout", "ReplicaSet", "VirtualService")
+		cut[2] = cut[2][:strings.Index(cut[2], "\n}")+2]
+		if _, _, err := importer.Record(files(append(cut, "")...), known, ""); strings.Contains(weights(v), "100") && !strings.Contains(fmt.Sprint(err), "was cut") {
+			t.Errorf("routes that end early: %v", err)
+		}
+		v = imported(t, known, watched(tape, false, "Rollout", "ReplicaSet")...)
+		if _, asked := answers(v)["guard overload"]; v.Outcome != judge.Pass || asked {
+			t.Errorf("without routes: %s, %v: %v", v.Outcome, answers(v), v.Reasons)
+		}
+	}, "rollback-versions/rollback-window-argo*")
+}
+
+const update = `time="2026-03-01T14:00:00Z" level=info msg="Rollout updated to revision 3" namespace=shop rollout=`
+
+var refused = map[string][]string{
+	"a: expected the log of Argo Rollouts":                 {"kind: Rollout"},
+	"import them one after the other":                      {update + "a", "Time,a"},
+	"--name says which: shop/a, shop/b":                    {update + "a\n" + update + "b"},
+	"use kubectl logs --all-pods":                          {`time="2026-03-01T14:00:00Z" msg="New leader elected: a"`},
+	"a: no line is a log entry":                            {`{"msg":"hello","ts":1}`},
+	"a:2: this entry reports an update but cannot be read": {"Time,Line\n2026-03-01T14:00:00Z,Rollout updated to revision 3"},
+	"a ends within an object (line 2)":                     {"{\"kind\":\"Rollout\",\n\"metadata\":{\"na\n"},
+	"none of 1 lines says":                                 {`time="2026-03-01T14:00:00Z" msg=hello`},
+	"Series joined by time":                                {"Time,a\n1,2\n16,2"},
+	`a:3: "1.2 K" is no number of connections`:             {"Time,a,b\n1,2,3\n16,2,1.2 K"},
+	`a:3: "noon" is no time`:                               {"sep=,\nTime,a,b\nnoon,2,3"},
+	"a:3: 2 cells, expected the 3":                         {"Time,a,b\n1,2,3\n16,2"},
+	"fewer than two readings":                              {"Time,a,b\n1,2,3"},
+	"more than a day":                                      {"Time,a,b\n1,2,3\n100000,2,3"},
+	"the query failed: parse error":                        {`{"status":"error","error":"parse error"}`},
+	"expected a range query":                               {`{"status":"success","data":{"result":[{"metric":{"pod":"a"},"value":[1,"2"]}]}}`},
+	"the files have no replicasets.apps":                   {`{"kind":"Rollout","metadata":{"name":"a","resourceVersion":"1"}}`},
+	"a:1: Rollout a has no resourceVersion":                {`{"kind":"Rollout","metadata":{"name":"a"}}`},
+	"the watch failed here, and what came late":            {`{"type":"ERROR","object":{"kind":"Status"}}`},
+}
+
+func TestWhatCannotBeReadSaysWhy(t *testing.T) {
+	t.Parallel()
+	for want, texts := range refused {
+		if _, _, err := importer.Record(files(texts...), importer.Known{}, ""); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", texts, err, want)
+		}
+	}
+}
+
+// FuzzRecord: whatever is taken can be judged.
+func FuzzRecord(f *testing.F) {
+	for _, texts := range refused {
+		f.Add(texts[0])
+	}
+	f.Add("Time,a,b,c\n1,20,30,\n16,,30,4\n31,,2,40")
+	known := importer.Known{Version: "v1.9.2", ConnectionAge: time.Hour}
+	f.Fuzz(func(t *testing.T, text string) {
+		if _, _, err := importer.Record(files(text), known, ""); err == nil {
+			imported(t, known, text)
+		}
+	})
+}

@@ -1,0 +1,124 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/imported"
+)
+
+// longest is the time that gauges may cover: the model plays every connection of it.
+const longest = 24 * time.Hour
+
+// readGauges tells which replicas there were when, and how uneven they were.
+func readGauges(files []File, known Known) (account, error) {
+	all, notes := table{}, []string(nil)
+	for _, f := range files {
+		t, more, err := tableOf(f)
+		if err != nil {
+			return account{}, err
+		}
+		notes = append(notes, more...)
+		for at, row := range t {
+			maps.Copy(row, all[at])
+			all[at] = row
+		}
+	}
+	suspects, err := all.checkAggregates()
+	if err != nil {
+		return account{}, fmt.Errorf("%s: %w", names(files), err)
+	}
+	times, pods := all.whole()
+	switch {
+	case pods == 1:
+		return account{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"", names(files))
+	case len(times) < 2:
+		return account{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time", names(files))
+	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > longest:
+		return account{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
+	}
+	g := gauges{Fleet: imported.Fleet{ConnectionAge: scenario.Duration(known.ConnectionAge), RequestLimit: known.RequestLimit, Notes: append(notes, suspects...)}}
+	var steps []time.Duration
+	for i, at := range times {
+		g.read(time.Duration(at-times[0])*time.Millisecond, all[at])
+		if i > 0 {
+			steps = append(steps, g.Readings[i]-g.Readings[i-1])
+		}
+	}
+	slices.Sort(steps)
+	g.Step = steps[(len(steps)-1)/2]
+	limits := fmt.Sprintf("%d pods, read every %s", pods, g.Step)
+	if n := len(all) - len(times); n > 0 {
+		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
+	}
+	return account{scenario: imported.Gauges{}, params: g.Fleet, about: "istiod", limits: limits, base: time.UnixMilli(times[0]), write: g.facts.write}, nil
+}
+
+// whole are the times with any connection at which no pod lacks that is there before and after.
+func (t table) whole() (times []int64, pods int) {
+	times = slices.Sorted(maps.Keys(t))
+	first, last := map[string]int64{}, map[string]int64{}
+	for _, at := range times {
+		for pod := range t[at] {
+			if _, met := first[pod]; !met {
+				first[pod] = at
+			}
+			last[pod] = at
+		}
+	}
+	return slices.DeleteFunc(times, func(at int64) bool {
+		for pod := range first {
+			if _, read := t[at][pod]; !read && first[pod] < at && at < last[pod] {
+				return true
+			}
+		}
+		return total(t[at]) == 0
+	}), len(first)
+}
+
+func total(row map[string]int) (n int) {
+	for _, connections := range row {
+		n += connections
+	}
+	return n
+}
+
+// gauges follow the readings.
+type gauges struct {
+	imported.Fleet
+	facts  facts
+	before map[string]int
+}
+
+func (g *gauges) read(at time.Duration, row map[string]int) {
+	reading := len(g.Readings)
+	cov, hottest, _ := connmodel.Unevenness(slices.Sorted(maps.Values(row)))
+	g.Readings, g.Last, g.Hottest = append(g.Readings, at), total(row), max(g.Hottest, hottest)
+	if g.Most = max(g.Most, g.Last); reading == 0 {
+		g.First, g.FirstCoV = g.Last, cov
+	}
+	for i, r := range g.Replicas {
+		if n, there := row[r.Name]; r.To == reading-1 && !there {
+			g.facts = append(g.facts, sample(at, series.ConnectionsToName(r.Name), 0))
+		} else if r.To == reading-1 && !restarted(g.before[r.Name], n, g.Last/len(row)) {
+			g.Replicas[i].To = reading
+		}
+	}
+	for _, pod := range slices.Sorted(maps.Keys(row)) {
+		if !slices.ContainsFunc(g.Replicas, func(r imported.Replica) bool { return r.Name == pod && r.To == reading }) {
+			g.Replicas = append(g.Replicas, imported.Replica{Name: pod, From: reading, To: reading})
+		}
+		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
+	}
+	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxMeanName, hottest), sample(at, series.ConnectedName, float64(g.Last)))
+	g.before = row
+}
+
+// restarted says that a pod has lost its connections at once, as one does that ran out of memory.
+// Their ages alone bring it down to the mean, and no further.
+func restarted(before, now, mean int) bool { return before >= 10 && 4*now < min(before, mean) }

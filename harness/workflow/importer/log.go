@@ -1,0 +1,211 @@
+package importer
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/imported"
+)
+
+// What the controller says at level info, from v1.7 to v1.10.
+var (
+	starts    = regexp.MustCompile(`Argo Rollouts (?:controller )?starting.*?(v\d+\.\d+\.\d+)`)
+	updated   = regexp.MustCompile(`^` + updateMessage + ` (\d+)`)
+	completed = regexp.MustCompile(`^Rollout completed update to revision \d+ \(\w+\): (.*)`)
+	scaled    = regexp.MustCompile(`^Scaled \w+ ReplicaSet \S+ \(revision (\d+)\) from (\d+) to (\d+)`)
+	weighed   = regexp.MustCompile(`^(?:Previous|New) weights: &TrafficWeights\{Canary:WeightDestination\{Weight:(\d+)`)
+)
+
+const (
+	updateMessage = "Rollout updated to revision"
+	patched       = "Patched: "
+	inWindow      = "Rollback within the window"
+)
+
+// readLog tells one update of one Rollout.
+func readLog(files []File, known Known) (account, error) {
+	all, err := linesOf(files)
+	if err != nil {
+		return account{}, err
+	}
+	lines, revision, err := updateIn(files, all, known)
+	if err != nil {
+		return account{}, err
+	}
+	t := teller{Update: imported.Update{Revision: revision, Rollout: known.Rollout}, counts: map[string]int{}}
+	for _, l := range lines {
+		t.survey(l)
+	}
+	t.conclude()
+	for _, l := range lines {
+		t.tell(l.Time.Sub(lines[0].Time), l)
+	}
+	version := ""
+	for _, l := range all {
+		if l.Rollout != "" || l.Time.After(lines[len(lines)-1].Time) {
+			continue
+		}
+		if m := starts.FindStringSubmatch(l.text); m != nil && !l.Time.After(lines[0].Time) {
+			version = m[1]
+		} else if m != nil {
+			t.Disturbed = "another controller took over on the way"
+		}
+	}
+	if version != "" && known.Version != "" && version != known.Version {
+		return account{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", known.Version, names(files), version)
+	}
+	return account{
+		scenario: imported.Log{}, params: t.Update, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
+		limits: "the order is exact, times are the log's", version: cmp.Or(known.Version, version), base: lines[0].Time, write: t.facts.write,
+	}, nil
+}
+
+// updateIn finds the lines from an update to the next; unless somebody says otherwise, of the last.
+func updateIn(files []File, all []line, known Known) (lines []line, revision int, err error) {
+	var rollouts []string
+	for _, l := range all {
+		if updated.MatchString(l.Msg) && l.Rollout != "" {
+			rollouts = append(rollouts, l.about())
+		}
+	}
+	if len(rollouts) == 0 {
+		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says %q; expected the log at level info, from before the update on. "+
+			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods", names(files), infer.ErrNothing, len(all), updateMessage)
+	}
+	name, err := choose(files, rollouts, known.Name)
+	if err != nil {
+		return nil, 0, err
+	}
+	updates := map[int][]line{}
+	for _, l := range all {
+		if l.about() != name {
+			continue
+		}
+		if n := numbers(updated, l.Msg); n != nil && n[0] != revision {
+			revision, updates[n[0]] = n[0], nil
+		}
+		if revision > 0 {
+			updates[revision] = append(updates[revision], l)
+		}
+	}
+	if revision = cmp.Or(known.Revision, revision); updates[revision] == nil {
+		return nil, 0, fmt.Errorf("%s: %s is not updated to revision %d; --revision takes one of %v", names(files), name, revision, slices.Sorted(maps.Keys(updates)))
+	}
+	return updates[revision], revision, nil
+}
+
+// numbers are the groups of a match, nil if there is none.
+func numbers(re *regexp.Regexp, text string) []int {
+	var out []int
+	for i, group := range re.FindStringSubmatch(text) {
+		if n, _ := strconv.Atoi(group); i > 0 {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// A teller goes through the lines of an update twice: loads are by replicas, which show at the end.
+type teller struct {
+	imported.Update
+	facts facts
+	// fromNothing: the canary had no pods before.
+	fromNothing bool
+	// counts are those of the status, as far as patches told. Over: they tell the canary's pods no more.
+	counts map[string]int
+	over   bool
+}
+
+// survey finds what kind of update it is.
+func (t *teller) survey(l line) {
+	if t.Promoted != "" {
+		return
+	}
+	t.InWindow = t.InWindow || strings.HasPrefix(l.Msg, inWindow)
+	if n := numbers(scaled, l.Msg); n != nil && n[0] == t.Revision {
+		t.fromNothing, t.Replicas = t.fromNothing || t.Replicas == 0 && n[1] == 0, n[2]
+	}
+	if m := completed.FindStringSubmatch(l.Msg); m != nil {
+		t.Promoted = m[1]
+	}
+	switch {
+	case l.Reason == "RolloutAborted", strings.Contains(l.Msg, "isAborted: true"):
+		t.Disturbed = "it was aborted"
+	case strings.Contains(l.Msg, "promoteFull: true"), t.Promoted == "Full promotion requested":
+		t.Disturbed = "somebody promoted it in full"
+	case strings.HasPrefix(l.Msg, "Canary steps change detected") && t.Replicas > 0:
+		t.Disturbed = "its steps were edited on the way"
+	}
+}
+
+// conclude settles what the survey leaves open.
+func (t *teller) conclude() {
+	if !t.fromNothing {
+		t.Disturbed = cmp.Or(t.Disturbed, "the version had pods before, and the log does not say how many")
+	}
+	if t.Promoted == "" { // its size was one on the way
+		t.Replicas = 0
+	}
+	if t.Replicas == 0 && t.Rollout != nil {
+		t.Replicas = t.Rollout.Replicas
+	}
+	for _, name := range []string{"replicas", "updatedReplicas", "availableReplicas"} {
+		t.counts[name] = t.Replicas // of a Rollout at rest: patches have what changes
+	}
+}
+
+// tell records a line, and what it says.
+func (t *teller) tell(at time.Duration, l line) {
+	t.facts.add(at, recording.Fact{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
+	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] { // pods that are not available may be its own
+		t.over = true
+	}
+	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") && !slices.Contains(t.Weights, n[0]) {
+		t.Disturbed, t.over, t.Loads = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s", n[0], l.Time.Format(time.TimeOnly)), true, false
+	}
+	if completed.MatchString(l.Msg) && !t.over {
+		t.over, t.Loads = true, t.Replicas > 0 && len(t.Weights) > 0
+	}
+	// A pass that reads an old status tells of a change again: only the first "Previous" is news.
+	if n := numbers(weighed, l.Msg); n != nil && (len(t.Weights) == 0 || strings.HasPrefix(l.Msg, "New")) {
+		if len(t.Weights) == 0 && n[0] > 0 {
+			t.Disturbed, t.over = "another update was on its way", true
+		}
+		t.Weights = slices.Compact(append(t.Weights, n[0]))
+		t.facts.add(at, sample(at, imported.Weight, float64(n[0])))
+	}
+	var patch struct{ Status map[string]any }
+	if text, ok := strings.CutPrefix(l.Msg, patched); ok && !t.over && json.Unmarshal([]byte(text), &patch) == nil {
+		t.count(at, patch.Status)
+	}
+}
+
+// count takes in a merge patch of the status, in which null is 0.
+func (t *teller) count(at time.Duration, patch map[string]any) {
+	for name := range t.counts {
+		if value, changed := patch[name]; changed {
+			n, _ := value.(float64)
+			t.counts[name] = int(n)
+		}
+	}
+	if t.Replicas == 0 || len(t.Weights) == 0 {
+		return
+	}
+	others := t.counts["replicas"] - t.counts["updatedReplicas"]
+	available := max(0, t.counts["availableReplicas"]-others)
+	overload := float64(t.Weights[len(t.Weights)-1]*t.Replicas) / float64(100*max(available, 1))
+	t.Loads = t.Loads || overload > runner.OverloadLimit
+	t.facts.add(at, sample(at, imported.Available, float64(available)))
+	t.facts.add(at, sample(at, imported.Overload, overload))
+}

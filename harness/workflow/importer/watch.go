@@ -1,0 +1,243 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"reckon.dev/reckon/harness/recording"
+	recorder "reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// resources are those that tell of a Rollout, by kind.
+var resources = map[string]string{
+	"Rollout": runner.Rollouts, "ReplicaSet": runner.ReplicaSets, "Service": runner.Services, "VirtualService": runner.VirtualServices,
+	"DestinationRule": runner.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": runner.AnalysisRuns, "Pod": runner.Pods,
+}
+
+// readWatch tells what `reckon watch` would have.
+func readWatch(files []File, known Known) (account, error) {
+	states, cut, err := statesOf(files)
+	if err != nil {
+		return account{}, err
+	}
+	if cut == nil {
+		return describeStates(files, states, known, "")
+	}
+	states = slices.DeleteFunc(states, func(o recording.Object) bool { return o.RV > cut.completeTo })
+	a, err := describeStates(files, states, known, cut.String())
+	if err != nil {
+		return account{}, fmt.Errorf("%s, so later changes in all files are left out: %w", cut, err)
+	}
+	return a, nil
+}
+
+// describeStates builds the account of a watch. cut is why the states end early, if they do.
+func describeStates(files []File, states []recording.Object, known Known, cut string) (account, error) {
+	unseen := map[string]string{}
+	for _, resource := range resources {
+		unseen[resource] = "the files have no " + resource
+	}
+	var rollouts []string
+	for _, o := range states {
+		if delete(unseen, o.Resource); o.Resource == runner.Rollouts {
+			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
+		}
+	}
+	if why := cmp.Or(unseen[runner.Rollouts], unseen[runner.ReplicaSets]); why != "" {
+		return account{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time", names(files), why)
+	}
+	if known.Version == "" {
+		return account{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2", scenario.ArgoRollouts)
+	}
+	about, err := choose(files, rollouts, known.Name)
+	if err != nil {
+		return account{}, err
+	}
+	if routesEndEarly(states, about) {
+		return account{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out", names(files), about)
+	}
+	namespace, name, _ := strings.Cut(about, "/")
+	all, base := timed(states, about)
+	raw, err := record(recording.Header{Base: base}, all.write)
+	if err != nil {
+		return account{}, err
+	}
+	tape := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }
+	story, err := infer.Read(tape, base, namespace, name, known.Version)
+	if err != nil {
+		return account{}, fmt.Errorf("%s: %w", about, err)
+	}
+	found := story.Params.Found
+	if found.Unseen = unseen; cut != "" {
+		found.Cut, found.Truncated = strings.TrimPrefix(found.Cut+"; "+cut, "; "), true
+	}
+	return account{
+		scenario: rollout.Scenario{}, params: story.Params, about: about, version: known.Version, base: base,
+		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
+		write:  func(w *recording.Writer) error { return story.Write(tape, namespace, name, w) },
+	}, nil
+}
+
+// routesEndEarly: the controller writes a weight to the route, and then to the status.
+func routesEndEarly(states []recording.Object, rollout string) bool {
+	var weights []int32
+	for _, o := range slices.Backward(states) {
+		if o.Resource == runner.VirtualServices {
+			return len(slices.Compact(weights)) > 2
+		}
+		var ro v1alpha1.Rollout
+		if o.Resource != runner.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
+			continue
+		}
+		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil && c.TrafficRouting.Istio != nil {
+			weights = append(weights, w.Canary.Weight)
+		}
+	}
+	return false
+}
+
+// truncation is the place where a file ends within an object, as it can after Ctrl-C.
+type truncation struct {
+	file string
+	line int
+	// completeTo is the last resourceVersion up to which the file has every change.
+	completeTo uint64
+}
+
+func (t *truncation) String() string {
+	return fmt.Sprintf("%s ends within an object (line %d)", t.file, t.line)
+}
+
+// statesOf returns the states in all files in the order of the store, and the earliest truncation.
+func statesOf(files []File) (out []recording.Object, earliest *truncation, err error) {
+	for _, f := range files {
+		states, cut, err := readStates(f)
+		if err != nil {
+			return nil, nil, err
+		}
+		if out = append(out, states...); cut != nil && (earliest == nil || cut.completeTo < earliest.completeTo) {
+			earliest = cut
+		}
+	}
+	slices.SortStableFunc(out, func(a, b recording.Object) int { return cmp.Compare(a.RV, b.RV) })
+	return slices.CompactFunc(out, func(a, b recording.Object) bool { return a.RV == b.RV && a.Change == b.Change }), earliest, nil
+}
+
+var resourceVersion = regexp.MustCompile(`"resourceVersion"\s*:\s*"([1-9]\d{0,18})"`)
+
+func readStates(f File) (out []recording.Object, cut *truncation, err error) {
+	text := bytes.TrimRight(f.Text, " \t\r\n")
+	lineAt := func(offset int64) int { return 1 + bytes.Count(text[:offset], []byte("\n")) }
+	for d := json.NewDecoder(bytes.NewReader(text)); ; {
+		var raw json.RawMessage
+		start := d.InputOffset()
+		switch err = d.Decode(&raw); {
+		case errors.Is(err, io.EOF):
+			return out, nil, nil
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			cut = &truncation{file: f.Name, line: lineAt(int64(len(text)))}
+			if m := resourceVersion.FindSubmatch(text[start:]); m != nil && !bytes.Contains(text[start:], []byte(`"items"`)) {
+				lost, _ := strconv.ParseUint(string(m[1]), 10, 64) // 19 digits always fit
+				cut.completeTo = lost - 1
+			} else if len(out) > 0 {
+				cut.completeTo = out[len(out)-1].RV
+			}
+			return out, cut, nil
+		case err == nil:
+			out, err = appendStates(out, raw, recording.Modified)
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s:%d: %w; expected what `kubectl get -w -o json` prints", f.Name, lineAt(d.InputOffset()), err)
+		}
+	}
+}
+
+// appendStates takes an event, a list or an object.
+func appendStates(out []recording.Object, raw json.RawMessage, change recording.Change) ([]recording.Object, error) {
+	var v struct {
+		Kind, Type string
+		Object     json.RawMessage
+		Items      []json.RawMessage
+		Metadata   metav1.ObjectMeta
+	}
+	err := json.Unmarshal(raw, &v)
+	if v.Object != nil {
+		v.Items = []json.RawMessage{v.Object}
+	}
+	switch v.Type {
+	case "DELETED":
+		change = recording.Deleted
+	case "ERROR":
+		return nil, errors.New("the watch failed here, and what came later is missing: cut all files there")
+	case "BOOKMARK":
+		return out, err
+	}
+	for _, item := range v.Items {
+		if err == nil {
+			out, err = appendStates(out, item, change)
+		}
+	}
+	if err != nil || resources[v.Kind] == "" {
+		return out, err
+	}
+	o := recording.Object{Change: change, Resource: resources[v.Kind], Namespace: v.Metadata.Namespace, Name: v.Metadata.Name}
+	if o.RV, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
+		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
+	}
+	trim := recorder.TrimForeign // both drop the environment of containers, which may hold secrets
+	if o.Resource == runner.Pods {
+		trim = recorder.TrimPod
+	}
+	var compact bytes.Buffer
+	if err = json.Compact(&compact, raw); err == nil {
+		o.Body, err = trim(nil, compact.Bytes())
+	}
+	return append(out, o), err
+}
+
+// stamp is a time that was over when an object was stored.
+var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
+
+// timed gives each state the latest time that it or an earlier one carries, as kubectl prints none.
+// What was there before the Rollout's first change may be months old: time begins with that.
+func timed(states []recording.Object, rollout string) (all facts, base time.Time) {
+	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
+	for i, o := range states {
+		before := latest
+		for _, m := range stamp.FindAllSubmatch(o.Body, -1) {
+			if t, err := time.Parse(time.RFC3339, string(m[1])); err == nil && t.After(latest) {
+				latest = t
+			}
+		}
+		times[i] = latest
+		if o.Resource == runner.Rollouts && o.Namespace+"/"+o.Name == rollout {
+			if met++; met == 1 {
+				states[i].Change = recording.Listed
+			}
+		}
+		if met > 1 && base.IsZero() && latest.After(before) {
+			base = latest
+		}
+	}
+	base = cmp.Or(base, latest)
+	for i := range states {
+		all.add(times[i].Sub(base), recording.Fact{Object: &states[i]})
+	}
+	return all, base
+}

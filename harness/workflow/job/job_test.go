@@ -1,0 +1,117 @@
+package job
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// logOf is that of a pod with two runs.
+func logOf(t testing.TB) []string {
+	var text strings.Builder
+	w := &Writer{Log: &text}
+	for _, f := range []Frame{{Cell: "a"}, {Cell: "a", Recording: []byte("one")}, {Cell: "b"}, {Cell: "b", Recording: []byte("two")}, {Last: true}} {
+		if err := w.Write(f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return strings.Split(strings.TrimSpace(text.String()), "\n")
+}
+
+func TestALogSaysWhatItHasLost(t *testing.T) {
+	log := logOf(t)
+	for name, c := range map[string]struct {
+		lines       []string
+		got, damage string
+	}{
+		"whole":             {log, "onetwo", ""},
+		"read again":        {slices.Concat(log[:3], []string{"a warning"}, log), "onetwo", ""},
+		"cut within a line": {slices.Concat(log[:3], []string{log[3][:100]}), "one", "is cut after line 3"},
+		"rotated":           {slices.Concat([]string{log[1][90:]}, log[2:]), "two", "has lost its beginning, as logs do that are rotated"},
+		"altered":           {slices.Concat(log[:1], []string{strings.Replace(log[1], `"a"`, `"b"`, 1)}, log[2:]), "two", "has lost or damaged 1 of its 5 lines"},
+		"empty":             {nil, "", "is gone"},
+	} {
+		r, got := reader{}, ""
+		for _, line := range c.lines {
+			if f, ok := r.read(line); ok {
+				got += string(f.Recording)
+			}
+		}
+		if got != c.got || r.damage() != c.damage {
+			t.Errorf("%s: %q from a log that %s, want %q from one that %s", name, got, r.damage(), c.got, c.damage)
+		}
+	}
+}
+
+func FuzzOnlyWhatWasWrittenIsAFrame(f *testing.F) {
+	log := logOf(f)
+	f.Add(log[1])
+	f.Fuzz(func(t *testing.T, line string) {
+		if _, ok := new(reader).read(line); ok && !slices.Contains(log, line) {
+			t.Errorf("%q is taken", line)
+		}
+	})
+}
+
+func TestAnOrderHasEachRunOnce(t *testing.T) {
+	d, err := drills.Find("rollouts-catalogue-b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := plan.New(d, plan.Overrides{Repeat: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var left []campaign.Left
+	for _, c := range p.Cells {
+		left = append(left, campaign.Left{Cell: c, Repetition: 1}, campaign.Left{Cell: c, Repetition: 3})
+	}
+	for _, pods := range []int{1, 40, 400} {
+		shards, err := Deal(left, pods)
+		if err != nil || len(shards) != min(pods, len(p.Cells)) {
+			t.Fatalf("%d shards of %d: %v", len(shards), pods, err)
+		}
+		args, err := Order{Shards: shards}.Args()
+		if err != nil {
+			t.Fatal(err)
+		}
+		read, err := ParseOrder(args)
+		got, _ := json.Marshal(slices.Concat(read.Shards...))
+		if want, _ := json.Marshal(left); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%d pods get other runs than are left: %v", pods, err)
+		}
+	}
+}
+
+func TestPodsSelectNodesThatCanRunTheImage(t *testing.T) {
+	for arch, want := range map[string]map[string]string{
+		"arm64": {"kubernetes.io/os": "linux", "kubernetes.io/arch": "arm64"},
+		"":      {"kubernetes.io/os": "linux"},
+	} {
+		m, err := (&Job{Pods: campaign.Pods{Arch: arch}}).manifest(Order{Parallel: 1}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := m.Spec.Template.Spec.NodeSelector; !reflect.DeepEqual(got, want) {
+			t.Errorf("architecture %q: node selector %v, want %v", arch, got, want)
+		}
+	}
+}
+
+func TestWhatPodsDoNotHave(t *testing.T) {
+	for want, c := range map[string]plan.Cell{
+		"no container engine": {Provider: "kind"},
+		"the fleet ./shop":    {Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop"}`)},
+		"built from ../fork":  {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"}, Later: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
+	} {
+		if err := Fits(c); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,149 @@
+package livedrill
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// fits refuses a Rollout that is no place for a drill now.
+func (d *Drill) fits(o *unstructured.Unstructured, now *infer.Standing) error {
+	name := d.Namespace + "/" + d.Name
+	if why, pulled := o.GetAnnotations()[StopAnnotation]; pulled {
+		return trust.Refuse("%s has the annotation %s=%q: drills are stopped there until it is taken away", name, StopAnnotation, why)
+	}
+	paused, _, _ := unstructured.NestedBool(o.Object, "spec", "paused")
+	switch {
+	case paused:
+		return trust.Refuse("%s has spec.paused: its controller does nothing", name)
+	case now.Waits || now.Aborted || !now.Rest:
+		return trust.Refuse("%s is not at rest: an update is under way or was aborted. A drill begins where nothing else happens", name)
+	case now.Params.Replicas == 0:
+		return trust.Refuse("%s has no replicas: there is nothing to drill", name)
+	}
+	for i, m := range d.Script {
+		r, _ := reachOf(m) // Tier has checked it
+		_, refers, _ := unstructured.NestedMap(o.Object, "spec", "workloadRef")
+		switch {
+		case r.field == nil:
+		case refers && slices.Equal(r.field, templateField):
+			return trust.Refuse("%s has its template from another object, which a drill does not touch: write script[%d] as %q", name, i, m.String()+" by you")
+		case gitOpsOwner(o) != nil && !d.AllowDrift:
+			tool := gitOpsOwner(o)
+			return trust.Refuse("%s is managed by %s, and %q would make it differ from Git. %s. "+
+				"Use the drill staged-rollback-gitops, or write script[%d] as %q and commit the change yourself. "+
+				"If no sync will run during the drill, pass --allow-drift", name, tool, m, tool.reverts, i, m.String()+" by git")
+		}
+	}
+	return nil
+}
+
+// A gitOpsTool keeps objects in sync with Git.
+type gitOpsTool struct {
+	name string
+	// marker is the label or annotation that the tool puts on its objects.
+	marker string
+	// managers are the tool's field managers.
+	managers []string
+	// reverts states when the tool undoes a change that is not in Git.
+	reverts string
+}
+
+var gitOpsTools = []gitOpsTool{
+	{
+		"Argo CD", "argocd.argoproj.io/tracking-id", []string{"argocd-controller", "argocd-application-controller"},
+		"Argo CD reverts that within seconds if selfHeal is on, and otherwise at the next sync",
+	},
+	{
+		"a Flux Kustomization", "kustomize.toolkit.fluxcd.io/name", []string{"kustomize-controller"},
+		"Flux reverts that at its next reconciliation, unless the Kustomization is suspended",
+	},
+	{
+		"a Flux HelmRelease", "helm.toolkit.fluxcd.io/name", []string{"helm-controller"},
+		"Flux reverts that at its next reconciliation if drift detection is on, and otherwise at the next upgrade",
+	},
+}
+
+// A gitOpsMatch is the tool that manages an object, with the evidence for it.
+type gitOpsMatch struct {
+	gitOpsTool
+	evidence string
+}
+
+func (m *gitOpsMatch) String() string { return m.name + " (" + m.evidence + ")" }
+
+// gitOpsOwner returns the tool that manages o, or nil if none does.
+func gitOpsOwner(o *unstructured.Unstructured) *gitOpsMatch {
+	for _, tool := range gitOpsTools {
+		if value := cmp.Or(o.GetAnnotations()[tool.marker], o.GetLabels()[tool.marker]); value != "" {
+			return &gitOpsMatch{tool, tool.marker + ": " + value}
+		}
+		for _, manager := range managers(o) {
+			if slices.Contains(tool.managers, manager) {
+				return &gitOpsMatch{tool, "field manager " + manager}
+			}
+		}
+	}
+	return nil
+}
+
+// managers are who has written to the object, but for ourselves.
+func managers(o *unstructured.Unstructured) []string {
+	out := []string{}
+	for _, f := range o.GetManagedFields() {
+		if f.Manager != trust.Writer {
+			out = append(out, f.Manager)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// doubts are conditions without which a roll-back shows little of what it does elsewhere.
+func doubts(p *rollout.Params) []string {
+	if !slices.ContainsFunc(p.Script, func(m rollout.Move) bool { return m.Word == rollout.RollBack }) {
+		return nil
+	}
+	var out []string
+	say := func(text string) { out = append(out, "a roll-back shows little here: "+text) }
+	if p.Replicas < 2 {
+		say("there is one replica, and versions with one pod never lack some of theirs")
+	}
+	if p.RollbackWindow == 0 && p.Subject.Object().Spec.Strategy.BlueGreen == nil {
+		say("there is no rollbackWindow, so it walks the steps as any update")
+	}
+	if newer := newerReplicaSets(p.Found.World); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
+		say(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
+			"Deploy a new version first", newer, p.RollbackWindow))
+	}
+	if routing := rollouts.Routing(p.Routing); routing == rollouts.RoutingNone {
+		say("no traffic is routed, so pods are the weights")
+	}
+	if p.ScaleDownDelay > patience {
+		say(fmt.Sprintf("the old version keeps its pods for %d s, and the drill does not wait so long", p.ScaleDownDelay))
+	}
+	return out
+}
+
+// newerReplicaSets counts the ReplicaSets that were created after the current version's. The
+// controller measures the rollback window by creation time, so those of earlier drills count.
+func newerReplicaSets(w rollouts.World) (n int) {
+	i := slices.IndexFunc(w.Sets, func(rs rollouts.ReplicaSet) bool { return rs.Version == w.Status.Current })
+	for _, rs := range w.Sets {
+		if i >= 0 && rs.BornAt > w.Sets[i].BornAt {
+			n++
+		}
+	}
+	return n
+}
+
+// patience is how long a drill waits for an old version to go, in seconds; see the
+// scenario's README.
+const patience = 60

@@ -1,0 +1,159 @@
+package livedrill
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Fields of a Rollout's spec that a drill changes.
+var (
+	templateField = []string{"spec", "template"}
+	stepsField    = []string{"spec", "strategy", "canary", "steps"}
+	replicasField = []string{"spec", "replicas"}
+)
+
+// statusWords are commands, which write the status alone.
+var statusWords = []string{rollout.Promote, rollout.PromoteFull, rollout.SkipStep, rollout.SkipAll, rollout.Abort, rollout.Retry}
+
+// A reach is what a move writes.
+type reach struct {
+	tier trust.Tier
+	// resource is what is patched, "" where nothing is.
+	resource string
+	// field is that of the spec.
+	field []string
+}
+
+// reachOf says what a move writes. The error is for moves that only a cluster of ours can have.
+func reachOf(m rollout.Move) (reach, error) {
+	spec := func(field []string) (reach, error) { return reach{trust.Template, runner.Rollouts, field}, nil }
+	switch {
+	case m.Lose != nil || m.Regain != nil:
+		return reach{}, fmt.Errorf("%s: pods are not ours there, and nobody decides over their readiness", m)
+	case m.Set != nil || m.Load != nil || slices.Contains([]string{rollout.Pass, rollout.Fail, rollout.Unpin, rollout.RestartPods}, m.Word):
+		return reach{}, fmt.Errorf("%s: that is made on clusters of Reckon's own only; leave out --context", m)
+	case m.OfController():
+		return reach{}, fmt.Errorf("%s: the controller there is not ours; `reckon watch --all` judges its upgrade", m)
+	case m.Word == rollout.Apply:
+		return reach{}, fmt.Errorf("%s: there is no manifest here; write what it changes, and by git if Git applies it", m)
+	case m.By != "" || m.Until != nil || m.Wait != nil:
+		return reach{tier: trust.Watch}, nil
+	case slices.Contains(statusWords, m.Word):
+		return reach{tier: trust.Status, resource: runner.Rollouts + "/status"}, nil
+	case m.Word == rollout.Update, m.Word == rollout.RollBack:
+		return spec(templateField)
+	case m.Steps != nil, m.Word == rollout.DropWeight:
+		return spec(stepsField)
+	case m.Scale != nil:
+		return spec(replicasField)
+	}
+	return reach{}, fmt.Errorf("%s: no move for a cluster of somebody's", m)
+}
+
+// changesSpec reports whether Reckon itself changes the Rollout's spec in s.
+func changesSpec(s rollout.Script) bool {
+	return slices.ContainsFunc(s, func(m rollout.Move) bool {
+		r, _ := reachOf(m) // checked by Tier
+		return r.field != nil
+	})
+}
+
+// skippedWhenIdle reports whether m is left out when no update is in progress, because
+// `kubectl argo rollouts` would send nothing either.
+func skippedWhenIdle(m rollout.Move) bool {
+	return m.Word == rollout.PromoteFull && m.By == "" && !m.AtOnce
+}
+
+// instruction describes the change that the user must make for a move "by git" or "by you".
+func instruction(m rollout.Move) string {
+	var change string
+	switch {
+	case m.Word == rollout.Update:
+		change = "change the pod template, for example by adding an annotation"
+	case m.Word == rollout.RollBack && m.Revision == 0:
+		change = "revert the last change of the pod template"
+	case m.Word == rollout.DropWeight:
+		change = "remove the last setWeight from the steps"
+	default:
+		change = rollout.Move{Word: m.Word, Revision: m.Revision, Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
+	}
+	if m.By == "git" {
+		change += ", then commit and sync"
+	}
+	return change
+}
+
+// ErrNoSteps: there is no step that a move could change.
+var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
+
+// stepsAfter are the steps that a move leaves, of those that there are. Steps of kinds that the model
+// only passes stay as they are.
+func stepsAfter(m rollout.Move, now []any) ([]any, error) {
+	if m.Steps != nil {
+		raw, err := json.Marshal(runner.StepsOf(m.Steps.Model()))
+		if err != nil {
+			return nil, err
+		}
+		out := []any{}
+		return out, json.Unmarshal(raw, &out)
+	}
+	for i := len(now) - 1; i >= 0; i-- {
+		if step, ok := now[i].(map[string]any); ok && step["setWeight"] != nil {
+			return slices.Concat(now[:i], now[i+1:]), nil
+		}
+	}
+	return nil, ErrNoSteps
+}
+
+// drillAnnotation makes a template another one, of the same program.
+const drillAnnotation = "reckon.dev/drill"
+
+// updated is a template of the same program that the controller takes for a new version.
+func updated(template map[string]any, id string) map[string]any {
+	out := clone(template)
+	meta := mapping(out, "metadata")
+	mapping(meta, "annotations")[drillAnnotation] = id
+	return out
+}
+
+// undone is the template of a ReplicaSet as `kubectl argo rollouts undo` takes it.
+func undone(template map[string]any) map[string]any {
+	out := clone(template)
+	delete(mapping(mapping(out, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
+	return out
+}
+
+// mapping is a field that is one, made where it is not there.
+func mapping(of map[string]any, field string) map[string]any {
+	if out, ok := of[field].(map[string]any); ok {
+		return out
+	}
+	out := map[string]any{}
+	of[field] = out
+	return out
+}
+
+// clone copies what came from JSON.
+func clone(v map[string]any) map[string]any {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // it came from JSON
+	}
+	out := map[string]any{}
+	if err := json.Unmarshal(raw, &out); err != nil {
+		panic(err)
+	}
+	return out
+}
+
+// pointer is a field's path in a JSON patch.
+func pointer(field []string) string { return "/" + strings.Join(field, "/") }

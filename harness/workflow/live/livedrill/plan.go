@@ -1,0 +1,360 @@
+// Package livedrill plays the moves of the scenario rollout on a Rollout that is somebody's:
+// what a plan has shown, and nothing else, and puts back what it changed.
+package livedrill
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// A Drill is a script for a Rollout that is somebody's.
+type Drill struct {
+	livewatch.Run
+	Name   string
+	Script rollout.Script
+	// Journals is the directory that says what was changed.
+	Journals string
+	// AllowDrift permits changing the spec of a Rollout that Argo CD or Flux manages.
+	AllowDrift bool
+}
+
+// A Plan is all that a drill does, and what comes of it by the model.
+type Plan struct {
+	Drill   string `json:"drill"`
+	Context string `json:"context"`
+	Server  string `json:"server"`
+	// Cluster is the UID of its kube-system.
+	Cluster string `json:"cluster"`
+	Rollout string `json:"rollout"`
+	// Version is the release of Argo Rollouts.
+	Version  string `json:"argoRollouts"`
+	Replicas int    `json:"replicas"`
+	// Template is the hash of the version that is there, and Spec a digest of the Rollout's.
+	Template string `json:"template"`
+	Spec     string `json:"spec"`
+	// Writes are all that there will be, and Managers who else writes to the Rollout.
+	Writes   []trust.Write `json:"writes"`
+	Managers []string      `json:"managers"`
+	Moves    []Step        `json:"moves"`
+	Worst    []Worst       `json:"worst"`
+	// Stop is the kubectl command that stops the drill.
+	Stop  string     `json:"lever"`
+	Notes []string   `json:"notes,omitempty"`
+	Gate  judge.Gate `json:"gate"`
+}
+
+// A Step is a move with what it leaves if nothing follows on it.
+type Step struct {
+	Move string `json:"move"`
+	// Until is the minimum canary weight, in percent, at which the next step starts.
+	Until *int `json:"until,omitempty"`
+	// Seconds is the predicted duration, without pod start-up, analyses and waiting for the user.
+	Seconds int `json:"seconds"`
+	// Skipped reports that the step is predicted to have nothing to act on.
+	Skipped bool `json:"skipped,omitempty"`
+	// Writes is the field that it changes, "status" for a command; "" where somebody else makes it.
+	Writes string `json:"writes,omitempty"`
+	By     string `json:"by"`
+	// Left is where the Rollout comes to rest if Reckon dies then.
+	Left Rest `json:"left"`
+}
+
+// Title returns the step's name in both the plan and the run. Index counts from 0.
+func (s Step) Title(index int) string {
+	title := fmt.Sprintf("%d: %s", index+1, s.Move)
+	if s.Until != nil {
+		title += fmt.Sprintf(" until the weight is at least %d", *s.Until)
+	}
+	return title
+}
+
+// Duration returns the step's predicted duration.
+func (s Step) Duration() time.Duration { return time.Duration(s.Seconds) * time.Second }
+
+// Duration returns the predicted duration of all steps.
+func (p *Plan) Duration() (total time.Duration) {
+	for _, s := range p.Moves {
+		total += s.Duration()
+	}
+	return total
+}
+
+// A Rest is how a Rollout lies still. Versions are hashes of templates; one that is not made
+// yet is called by its number.
+type Rest struct {
+	Stable  string `json:"stable"`
+	Wanted  string `json:"wanted"`
+	Weight  int    `json:"weight"`
+	Aborted bool   `json:"aborted,omitempty"`
+	// Unsafe are guards that stay broken.
+	Unsafe []string `json:"unsafe,omitempty"`
+}
+
+// Worst is what the model predicts of a guard, by the number of replicas.
+type Worst struct {
+	Guard string  `json:"guard"`
+	Limit float64 `json:"limit"`
+	At    []At    `json:"at"`
+}
+
+// At is a value at a number of replicas, which somebody has for a reason.
+type At struct {
+	Replicas int     `json:"replicas"`
+	Why      string  `json:"why"`
+	Value    float64 `json:"value"`
+}
+
+// Hash returns a digest of the plan. It excludes durations, which change as the scale-down delays
+// of earlier updates run out.
+func (p *Plan) Hash() string {
+	timeless := *p
+	timeless.Moves = slices.Clone(p.Moves)
+	for i := range timeless.Moves {
+		timeless.Moves[i].Seconds = 0
+	}
+	return digest(timeless)
+}
+
+func digest(v any) string {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // plain data always marshals
+	}
+	sum := sha256.Sum256(raw)
+	return hex.EncodeToString(sum[:6])
+}
+
+// StopAnnotation on a Rollout stops a running drill and prevents new ones.
+const StopAnnotation = "reckon.dev/stop"
+
+// Tier is how far a script goes. The error names a move that cannot be made.
+func Tier(s rollout.Script) (trust.Tier, error) {
+	out := trust.Watch
+	for i, m := range s {
+		r, err := reachOf(m)
+		if err != nil {
+			return "", fmt.Errorf("script[%d]: %w", i, err)
+		}
+		if slices.Index(trust.Tiers(), string(r.tier)) > slices.Index(trust.Tiers(), string(out)) {
+			out = r.tier
+		}
+	}
+	return out, nil
+}
+
+// ReadRights returns the permissions to watch a site and to plan drills there.
+func ReadRights(site livewatch.Site) []trust.Right {
+	return append(site.Rights(), trust.Right{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
+}
+
+// Rights are those that a script takes, with what Reckon reads.
+func Rights(namespace, name string, s rollout.Script) []trust.Right {
+	out := ReadRights(livewatch.Site{Namespace: namespace})
+	for _, w := range writesOf(namespace, name, s) {
+		out = append(out, trust.Right{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb}, Names: []string{name}})
+	}
+	return out
+}
+
+// writesOf are those of a script. Where it changes the spec, the way out may take a command.
+func writesOf(namespace, name string, s rollout.Script) []trust.Write {
+	var resources []string
+	for _, m := range s {
+		r, _ := reachOf(m) // Tier has checked them
+		resources = append(resources, r.resource)
+		if r.field != nil {
+			resources = append(resources, r.resource+"/status")
+		}
+	}
+	return writesTo(namespace, name, resources...)
+}
+
+// Plan says what the drill would do now. Nothing is written.
+func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
+	tape, err := d.Record(ctx, os.DevNull, func(error) {})
+	if err != nil {
+		return nil, err
+	}
+	t, err := d.target(tape, nil)
+	if err != nil {
+		return nil, errors.Join(err, tape.Close(ctx))
+	}
+	p, _, err := d.plan(ctx, t)
+	return p, errors.Join(err, tape.Close(ctx))
+}
+
+// target starts following the Rollout, with a client that can make only the given writes.
+func (d *Drill) target(tape *livewatch.Tape, writes []trust.Write) (*target, error) {
+	if err := d.There(tape, d.Name); err != nil {
+		return nil, err
+	}
+	t := &target{Run: d.Run, name: d.Name, tape: tape, wrote: &versions{}, live: tape.Follow(d.Namespace, d.Name)}
+	var err error
+	t.client, err = newClient(d.Site, tape, t.wrote, writes)
+	return t, err
+}
+
+func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.Standing, error) {
+	left, err := Journals(d.Journals, d.Access.UID)
+	if err != nil {
+		return nil, nil, err
+	}
+	if slices.ContainsFunc(left, func(j *Journal) bool { return j.Namespace == d.Namespace && j.Name == d.Name }) {
+		return nil, nil, trust.Refuse("%s/%s: a drill is at work there, or did not put back what it changed: then `reckon clean --context %s` does", d.Namespace, d.Name, d.Access.Context)
+	}
+	o, err := t.get(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	now, _, err := t.standing()
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := d.fits(o, now); err != nil {
+		return nil, nil, err
+	}
+	scaler, most, err := d.autoscaler(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.Move) bool { return m.Scale != nil && m.By == "" }) {
+		return nil, nil, trust.Refuse("HorizontalPodAutoscaler %s has the replicas of %s: it would undo a move that scales", scaler, d.Name)
+	}
+	params := now.Params.On(d.Script)
+	spec, _, _ := unstructured.NestedMap(o.Object, "spec")
+	stop := fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, StopAnnotation)
+	out := &Plan{
+		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, Cluster: d.Access.UID, Rollout: d.Namespace + "/" + d.Name,
+		Version: d.Version, Replicas: params.Replicas, Template: now.Wanted, Spec: digest(spec), Writes: writesOf(d.Namespace, d.Name, d.Script),
+		Managers: managers(o), Stop: stop, Gate: d.Gate,
+	}
+	out.Moves = d.steps(params)
+	sizes := []At{{Replicas: params.Replicas, Why: "now"}}
+	if most > params.Replicas {
+		sizes = append(sizes, At{Replicas: most, Why: "maxReplicas of HorizontalPodAutoscaler " + scaler})
+	}
+	if d.Production > 0 {
+		sizes = append(sizes, At{Replicas: d.Production, Why: "the parameter productionReplicas"})
+	}
+	if out.Worst, err = d.worst(params, sizes); err != nil {
+		return nil, nil, err
+	}
+	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), doubts(params)...)
+	if tool := gitOpsOwner(o); tool != nil && changesSpec(d.Script) {
+		out.Notes = append(out.Notes, fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
+			"That would end the drill as invalid", tool, tool.reverts))
+	}
+	return out, now, nil
+}
+
+// steps are the moves with what they leave.
+func (d *Drill) steps(p *rollout.Params) []Step {
+	var out []Step
+	legs, timings := p.Script.Legs(), p.Timings(d.Version)
+	for i, left := range p.Lefts(d.Version, d.Guards) {
+		s := Step{Move: left.Move.String(), Until: legs[i].Until, By: left.Move.By, Left: rest(p, left)}
+		s.Skipped = timings[i].Idle && skippedWhenIdle(left.Move)
+		if !s.Skipped {
+			s.Seconds = timings[i].Seconds + int(still.Round(time.Second).Seconds())
+		}
+		if r, _ := reachOf(left.Move); r.field != nil {
+			s.Writes = strings.Join(r.field, ".")
+		} else if r.resource != "" {
+			s.Writes = "status"
+		}
+		if s.By == "" {
+			s.By = trust.Writer
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+func rest(p *rollout.Params, left rollout.Left) Rest {
+	name := func(version string) string {
+		if hash := p.Found.Hashes[version]; hash != "" {
+			return hash
+		}
+		return "new " + version
+	}
+	out := Rest{Stable: name(left.Stable), Wanted: name(left.Wanted), Weight: left.Weight, Aborted: left.Aborted}
+	for _, g := range left.Guards {
+		if *g.Expected > g.Limit {
+			out.Unsafe = append(out.Unsafe, fmt.Sprintf("%s %g", g.ID, *g.Expected))
+		}
+	}
+	return out
+}
+
+func (d *Drill) worst(p *rollout.Params, sizes []At) ([]Worst, error) {
+	var out []Worst
+	for _, size := range sizes {
+		guards, err := p.Scaled(size.Replicas).Worst(d.Version, d.Guards)
+		if err != nil {
+			return nil, err
+		}
+		for i, g := range guards {
+			if len(out) <= i {
+				out = append(out, Worst{Guard: g.ID, Limit: g.Limit})
+			}
+			size.Value = *g.Expected
+			out[i].At = append(out[i].At, size)
+		}
+	}
+	return out, nil
+}
+
+// autoscalers is the resource.
+const autoscalers = "horizontalpodautoscalers.autoscaling"
+
+// autoscaler finds who decides over the replicas, and how many there may be.
+func (d *Drill) autoscaler(ctx context.Context) (name string, most int, err error) {
+	kube, err := clientset.NewForConfig(d.Access.Config())
+	if err != nil {
+		return "", 0, err
+	}
+	raw, err := kube.CoreV1().RESTClient().Get().AbsPath("/apis/autoscaling/v2/namespaces/" + d.Namespace + "/horizontalpodautoscalers").DoRaw(ctx)
+	if apierrors.IsForbidden(err) { // the plan says which rights are missing, and nothing runs without
+		return "", 0, nil
+	}
+	if err != nil {
+		return "", 0, fmt.Errorf("looking for an autoscaler of %s: %w", d.Name, err)
+	}
+	var list struct {
+		Items []struct {
+			Metadata struct{ Name string }
+			Spec     struct {
+				MaxReplicas    int
+				ScaleTargetRef struct{ Kind, Name string }
+			}
+		}
+	}
+	if err := json.Unmarshal(raw, &list); err != nil {
+		return "", 0, err
+	}
+	for _, h := range list.Items {
+		if h.Spec.ScaleTargetRef.Kind == "Rollout" && h.Spec.ScaleTargetRef.Name == d.Name {
+			return h.Metadata.Name, h.Spec.MaxReplicas, nil
+		}
+	}
+	return "", 0, nil
+}

@@ -1,0 +1,182 @@
+package livedrill
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/utils/clock"
+	"pgregory.net/rapid"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// apiServer has one Rollout with two ReplicaSets, and takes every patch.
+type apiServer struct {
+	*httptest.Server
+	mu     sync.Mutex
+	writes []string
+}
+
+const (
+	oneRollout = `{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","uid":"u","resourceVersion":"%d","generation":1},
+		"spec":{"replicas":2,"paused":false,"template":{"metadata":{"labels":{"app":"x"}}},"strategy":{"canary":{"steps":[{"setWeight":5},{"pause":{}},{"setWeight":100}]}}},
+		"status":{"currentPodHash":"b","stableRS":"a","currentStepIndex":1,"pauseConditions":[{"reason":"CanaryPauseStep","startTime":"2026-01-01T00:00:00Z"}]}}`
+	oneSet = `{"metadata":{"name":"%s","namespace":"shop","labels":{"rollouts-pod-template-hash":"%s"},"annotations":{"rollout.argoproj.io/revision":"%d"},
+		"ownerReferences":[{"kind":"Rollout","uid":"u","name":"checkout"}]},"spec":{"template":{"metadata":{"labels":{"app":"x","rollouts-pod-template-hash":"%[2]s"}}}}}`
+)
+
+func newAPIServer(t *testing.T) *apiServer {
+	t.Helper()
+	s := &apiServer{}
+	s.Server = httptest.NewTLSServer(s)
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w.Header().Set("Content-Type", "application/json")
+	resources := func(gv string, names ...string) string {
+		var out []string
+		for _, n := range names {
+			kind, name, _ := strings.Cut(n, " ")
+			out = append(out, fmt.Sprintf(`{"name":%q,"kind":%q,"namespaced":true,"verbs":["get","list","patch"]}`, name, kind))
+		}
+		return fmt.Sprintf(`{"kind":"APIResourceList","apiVersion":"v1","groupVersion":%q,"resources":[%s]}`, gv, strings.Join(out, ","))
+	}
+	group := func(name, version string) string {
+		v := fmt.Sprintf(`{"groupVersion":"%s/%s","version":%q}`, name, version, version)
+		return fmt.Sprintf(`{"kind":"APIGroup","apiVersion":"v1","name":%q,"versions":[%s],"preferredVersion":%s}`, name, v, v)
+	}
+	answer := map[string]string{
+		"/api":                           `{"kind":"APIVersions","versions":["v1"]}`,
+		"/apis":                          `{"kind":"APIGroupList","apiVersion":"v1","groups":[` + group("apps", "v1") + "," + group("argoproj.io", "v1alpha1") + `]}`,
+		"/apis/apps":                     group("apps", "v1"),
+		"/apis/argoproj.io":              group("argoproj.io", "v1alpha1"),
+		"/api/v1":                        resources("v1", "Namespace namespaces"),
+		"/apis/apps/v1":                  resources("apps/v1", "ReplicaSet replicasets"),
+		"/apis/argoproj.io/v1alpha1":     resources("argoproj.io/v1alpha1", "Rollout rollouts", "Rollout rollouts/status"),
+		"/api/v1/namespaces/kube-system": `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system","uid":"k"}}`,
+		"/apis/apps/v1/namespaces/shop/replicasets": `{"kind":"ReplicaSetList","apiVersion":"apps/v1","items":[` +
+			fmt.Sprintf(oneSet, "a", "a", 1) + "," + fmt.Sprintf(oneSet, "b", "b", 2) + `]}`,
+	}[r.URL.Path]
+	if strings.HasPrefix(r.URL.Path, "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout") {
+		answer = fmt.Sprintf(oneRollout, 10+len(s.writes))
+	}
+	if r.Method != http.MethodGet {
+		s.writes = append(s.writes, r.Method+" "+r.URL.Path)
+	}
+	if answer == "" {
+		w.WriteHeader(http.StatusNotFound)
+		answer = `{"kind":"Status","apiVersion":"v1","status":"Failure","code":404,"reason":"NotFound"}`
+	}
+	_, _ = io.WriteString(w, answer)
+}
+
+// site is the server as a trusted cluster.
+func (s *apiServer) site(t *testing.T) livewatch.Site {
+	t.Helper()
+	config := api.NewConfig()
+	config.Clusters["c"] = &api.Cluster{Server: s.URL, CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
+	config.AuthInfos["u"] = &api.AuthInfo{Token: "t"}
+	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
+	place := trust.Place{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: func(string) string { return "" }}
+	if err := clientcmd.WriteToFile(*config, place.Kubeconfig); err != nil {
+		t.Fatal(err)
+	}
+	c, err := place.Look(t.Context(), "stage")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Template, "2027-01-31"
+	if _, err := trust.Add(place.File, c); err != nil {
+		t.Fatal(err)
+	}
+	access, err := place.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Template})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return livewatch.Site{Access: access, Namespace: "shop", Clock: clock.RealClock{}}
+}
+
+// TestNoScriptWritesWhatItsPlanDoesNotName also holds for the way back.
+func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
+	t.Parallel()
+	server := newAPIServer(t)
+	site := server.site(t)
+	w, err := recording.NewWriter(io.Discard, recording.Header{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = rec.Stop(t.Context()) })
+	phrases := append(rollout.Words(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you", "lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
+	total := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		var script rollout.Script
+		for _, phrase := range rapid.SliceOfN(rapid.SampledFrom(phrases), 1, 6).Draw(rt, "script") {
+			var m rollout.Move
+			if !strings.HasPrefix(phrase, "{") {
+				phrase = fmt.Sprintf("%q", phrase)
+			}
+			if err := json.Unmarshal([]byte(phrase), &m); err != nil {
+				rt.Fatal(err)
+			}
+			script = append(script, m)
+		}
+		if _, err := Tier(script); err != nil {
+			return // is refused before anything is asked
+		}
+		planned := writesOf("shop", "checkout", script)
+		target := &target{
+			Run: livewatch.Run{Site: site, Version: "v1.9.2"}, name: "checkout", wrote: &versions{}, id: "d",
+			journal: &Journal{path: filepath.Join(t.TempDir(), "j"), Hash: "b"},
+		}
+		if target.client, err = newClient(site, &livewatch.Tape{Recorder: rec}, target.wrote, planned); err != nil {
+			rt.Fatal(err)
+		}
+		server.mu.Lock()
+		server.writes = nil
+		server.mu.Unlock()
+		for _, m := range script {
+			if err := target.make(t.Context(), m); errors.Is(err, trust.ErrNotPlanned) {
+				rt.Fatalf("%s: %v", m, err)
+			}
+		}
+		server.mu.Lock()
+		defer server.mu.Unlock()
+		total += len(server.writes)
+		for _, wrote := range server.writes {
+			if !slices.ContainsFunc(planned, func(w trust.Write) bool {
+				_, status, _ := strings.Cut(w.Resource, "/")
+				return wrote == strings.TrimSuffix("PATCH /apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/"+status, "/")
+			}) {
+				rt.Fatalf("%s was written, and planned is %v", wrote, planned)
+			}
+		}
+	})
+	if total == 0 {
+		t.Error("no script wrote anything")
+	}
+}

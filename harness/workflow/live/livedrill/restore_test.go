@@ -1,0 +1,158 @@
+package livedrill
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// stands is a Rollout of 10 replicas that was found with the version a, and has b and other steps
+// now. Step is the index, and weight that of b.
+func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
+	t.Helper()
+	live := &infer.Live{Namespace: "shop", Name: "checkout"}
+	put := func(rv uint64, resource, name, body string) {
+		live.Put(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name, RV: rv, Body: json.RawMessage(body)})
+	}
+	set := func(hash string, revision, pods int) string {
+		return fmt.Sprintf(`{"metadata":{"name":"%s","namespace":"shop","creationTimestamp":"2026-01-01T00:0%d:00Z","labels":{"rollouts-pod-template-hash":"%[1]s"},
+			"annotations":{"rollout.argoproj.io/revision":"%[2]d"},"ownerReferences":[{"kind":"Rollout","name":"checkout","controller":true}]},
+			"spec":{"replicas":%[3]d},"status":{"replicas":%[3]d,"availableReplicas":%[3]d}}`, hash, revision, pods)
+	}
+	service := func(name, hash string) string {
+		return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"},"spec":{"selector":{"rollouts-pod-template-hash":%q}}}`, name, hash)
+	}
+	pods := map[bool]int{true: 0, false: 10}
+	put(1, runner.ReplicaSets, "a", set("a", 1, pods[stable == "b"]))
+	put(2, runner.ReplicaSets, "b", set("b", 2, 10))
+	put(3, runner.Services, "canary", service("canary", "b"))
+	put(4, runner.Services, "stable", service("stable", stable))
+	put(5, runner.VirtualServices, "checkout", fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
+		{"destination":{"host":"stable"},"weight":%d},{"destination":{"host":"canary"},"weight":%d}]}]}}`, 100-weight, weight))
+	put(6, runner.Rollouts, "checkout", fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
+		"spec":{"replicas":10,"rollbackWindow":{"revisions":3},"selector":{"matchLabels":{"app":"x"}},"template":{"metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"name":"app","image":"i"}]}},
+		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
+		"status":{"observedGeneration":"3","stableRS":%q,"currentPodHash":"b","currentStepIndex":%d,"phase":"Healthy","canary":{"weights":{"canary":{"weight":%d,"podTemplateHash":"b"},"stable":{"weight":%d,"podTemplateHash":%[1]q}}}}}`,
+		stable, index, weight, 100-weight))
+	r, err := live.Reader()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := r.Standing("v1.8.2", time.Date(2026, 1, 1, 1, 0, 0, 0, time.UTC), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// TestTheWayOutIsTheSafest: with the last setWeight out of the steps a roll-back in the window
+// harms nobody, with it the first pod gets all traffic. So the template comes back first.
+func TestTheWayOutIsTheSafest(t *testing.T) {
+	t.Parallel()
+	steps := Field{Path: stepsField, Found: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}
+	template := Field{Path: templateField}
+	d := &Drill{Run: livewatch.Run{Version: "v1.8.2"}}
+	j := &Journal{Hash: "a"}
+	for name, c := range map[string]struct {
+		now  *infer.Standing
+		todo []Field
+		want string
+	}{
+		"the drill's version is promoted": {stands(t, "b", 2, 0), []Field{steps, template}, "roll back to 1"},
+		"only steps are left":             {stands(t, "b", 2, 0), []Field{steps}, "edit steps to [5, pause 10s, 100]"},
+		"the drill's version is a canary": {stands(t, "a", 1, 5), []Field{template}, "roll back to 1"},
+		"somebody's update is under way":  {stands(t, "a", 1, 5), nil, ""},
+	} {
+		got := ""
+		if next := wayOut(c.now, d, j, c.todo); next != nil {
+			got = next.move.String()
+		}
+		if got != c.want {
+			t.Errorf("%s: the way out begins with %q, expected %q", name, got, c.want)
+		}
+	}
+}
+
+// TestJournalsOfEarlierReleasesAreRestored uses the file format of the first release.
+func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const journal = `{"cluster":"k","context":"stage","namespace":"shop","name":"checkout","uid":"u","version":"v1.8.2","hash":"a",
+		"fields":[{"path":["spec","replicas"],"found":2,"wrote":[5]}]}`
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "k"), 0o700), os.WriteFile(filepath.Join(dir, "k", "shop.checkout.json"), []byte(journal), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	journals, err := Journals(dir, "k")
+	if err != nil || len(journals) != 1 {
+		t.Fatalf("%v, %v", journals, err)
+	}
+	live := func(uid string, replicas int64) *unstructured.Unstructured {
+		return &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"uid": uid}, "spec": map[string]any{"replicas": replicas}}}
+	}
+	if todo := journals[0].fieldsOwnedBy(ours, live("u", 5)); len(todo) != 1 {
+		t.Errorf("fields to restore: %v", todo)
+	}
+	for want, o := range map[string]*unstructured.Unstructured{
+		"has its original value": live("u", 2), "Another client changed spec.replicas": live("u", 3), "nothing was restored": live("new", 2),
+	} {
+		if got := describeRestore(journals[0], nil, o); !strings.Contains(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
+	t.Parallel()
+	update, byGit := rollout.Move{Word: rollout.Update}, rollout.Move{Word: rollout.Update, Details: rollout.Details{By: "git"}}
+	idle := &infer.Standing{Rest: true, Params: &rollout.Params{Replicas: 2}}
+	for label, want := range map[string]string{
+		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
+		"helm.toolkit.fluxcd.io/name": "if drift detection is on",
+	} {
+		o := &unstructured.Unstructured{}
+		o.SetLabels(map[string]string{label: "shop"})
+		if err := (&Drill{Script: rollout.Script{update}}).fits(o, idle); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", label, err, want)
+		}
+		for _, d := range []*Drill{{Script: rollout.Script{update}, AllowDrift: true}, {Script: rollout.Script{byGit}}} {
+			if err := d.fits(o, idle); err != nil {
+				t.Errorf("%s: %v", label, err)
+			}
+		}
+	}
+}
+
+func TestAFieldIsOursAsLongAsNobodyElseChangesIt(t *testing.T) {
+	t.Parallel()
+	f := Field{Found: json.RawMessage(`{"a":1}`), Wrote: []json.RawMessage{json.RawMessage(`{"a":2}`)}}
+	absent := Field{Found: json.RawMessage(`null`), Wrote: []json.RawMessage{json.RawMessage(`3`)}}
+	for name, c := range map[string]struct {
+		field Field
+		now   any
+		want  owner
+	}{
+		"as it was found":  {f, map[string]any{"a": int64(1)}, asFound},
+		"as we wrote it":   {f, map[string]any{"a": int64(2)}, ours},
+		"otherwise":        {f, map[string]any{"a": int64(2), "b": 1}, theirs},
+		"gone":             {f, nil, theirs},
+		"absent as before": {absent, nil, asFound},
+		"no more absent":   {absent, int64(3), ours},
+	} {
+		if got := c.field.whose(c.now); got != c.want {
+			t.Errorf("%s: %d, expected %d", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,313 @@
+package livedrill
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/live/livewatch"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// An EndedError says what ended a drill before its last move.
+type EndedError struct {
+	Why string
+	// Deliberate reports that the user, or a guard that the user set, stopped the drill.
+	Deliberate bool
+}
+
+func (e *EndedError) Error() string { return e.Why }
+
+func stopped(format string, args ...any) error {
+	return &EndedError{Why: fmt.Sprintf(format, args...), Deliberate: true}
+}
+
+// IsStop reports whether err includes a deliberate stop.
+func IsStop(err error) bool {
+	ended, ok := errors.AsType[*EndedError](err)
+	return ok && ended.Deliberate
+}
+
+// A Result is what Play did.
+type Result struct {
+	Dir engine.RunDir
+	// Run has no outcome if the drill ended before anything happened to the Rollout.
+	Run report.Run
+	// Restored describes the state in which the Rollout was left. It is empty if the drill did not
+	// start or the restore failed.
+	Restored string
+}
+
+// Play runs the drill if its plan has the given hash. It restores what it changed, however it
+// ends. If that fails, the error is a LeftError.
+func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
+	if out.Dir, err = d.Dir(); err != nil {
+		return out, err
+	}
+	defer func() {
+		if out.Run.Verdict.Outcome == "" { // nothing was done that could be judged
+			err = errors.Join(err, os.RemoveAll(string(out.Dir)))
+		}
+	}()
+	drillCtx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	tape, err := d.Record(drillCtx, livewatch.Raw(out.Dir), fail)
+	if err != nil {
+		return out, err
+	}
+	t, p, err := d.prepare(drillCtx, tape, filepath.Base(string(out.Dir)), hash)
+	if err != nil {
+		return out, errors.Join(err, tape.Close(ctx))
+	}
+	defer t.journal.lock.Release()
+	go d.watchStopAnnotation(drillCtx, fail, tape)
+	go d.pulse(drillCtx, fail)
+	endErr := d.moves(drillCtx, t, p)
+	if ctx.Err() != nil && errors.Is(endErr, context.Cause(ctx)) {
+		endErr = stopped("%v", context.Cause(ctx))
+	}
+	switch {
+	case IsStop(endErr):
+		tape.Fault(recording.FaultStop, endErr.Error())
+		d.Say("stopping: %v", endErr)
+	case endErr != nil:
+		tape.Fault("drill", endErr.Error())
+		d.Say("ended: %v", endErr)
+	}
+	var leftErr error
+	out.Restored, leftErr = d.restore(context.WithoutCancel(ctx), t)
+	if err := tape.Close(ctx); err != nil {
+		return out, errors.Join(endErr, leftErr, err)
+	}
+	out.Run, err = d.Judge(out.Dir, tape, d.Name)
+	if errors.Is(err, infer.ErrNothing) {
+		err = nil
+	}
+	return out, errors.Join(endErr, leftErr, err)
+}
+
+// prepare verifies the plan's hash and the RBAC permissions, and locks the undo journal. The caller
+// must release the lock.
+func (d *Drill) prepare(ctx context.Context, tape *livewatch.Tape, id, hash string) (*target, *Plan, error) {
+	t, err := d.target(tape, writesOf(d.Namespace, d.Name, d.Script))
+	if err != nil {
+		return nil, nil, err
+	}
+	p, now, err := d.plan(ctx, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	if p.Hash() != hash {
+		return nil, nil, trust.Refuse("the plan has the hash %s, not %s: look at `reckon plan` again", p.Hash(), hash)
+	}
+	missing, err := d.Access.Missing(ctx, Rights(d.Namespace, d.Name, d.Script))
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(missing) > 0 {
+		return nil, nil, d.Access.Lacks(missing)
+	}
+	if t.original, err = t.get(ctx); err != nil {
+		return nil, nil, err
+	}
+	t.id = id
+	t.journal = &Journal{
+		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name, UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Wanted,
+	}
+	if err := t.journal.begin(d.Journals); err != nil {
+		return nil, nil, trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err)
+	}
+	return t, p, nil
+}
+
+// moves runs the steps of the plan in order.
+func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
+	d.Say("running plan %s: about %s, plus pod start-up", p.Hash(), p.Duration())
+	w := &warden{drill: d, target: t}
+	for i, leg := range d.Script.Legs() {
+		if err := d.startStep(ctx, w, leg.Move, p.Moves[i].Title(i), p.Moves[i].Duration()); err != nil {
+			return err
+		}
+		if leg.Hurried {
+			continue
+		}
+		err := t.follow(ctx, func(now *infer.Standing, r *infer.Reader, steady time.Duration) (bool, error) {
+			return t.settled(now, steady, leg.Until), w.look(now, r)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startStep announces a move and makes it, or waits until the user has made it.
+func (d *Drill) startStep(ctx context.Context, w *warden, m rollout.Move, title string, expected time.Duration) error {
+	if m.By != "" {
+		d.Say("%s: waiting for you to %s", title, instruction(m))
+		return w.others(ctx, m)
+	}
+	if skippedWhenIdle(m) {
+		idle, err := w.target.isIdle(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", title, cause(ctx, err))
+		}
+		if idle {
+			d.Say("%s (skipped: no update is in progress)", title)
+			return nil
+		}
+	}
+	d.Say("%s (about %s)", title, max(expected, time.Second))
+	if m.Wait != nil {
+		return d.sleep(ctx, m.Wait.Std())
+	}
+	if err := w.target.make(ctx, m); err != nil {
+		return fmt.Errorf("%s: %w", title, cause(ctx, err))
+	}
+	return nil
+}
+
+func cause(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+func (d *Drill) sleep(ctx context.Context, long time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-d.Clock.After(long):
+		return nil
+	}
+}
+
+// A warden looks after what others do.
+type warden struct {
+	drill  *Drill
+	target *target
+	// known is how many acts were looked at.
+	known int
+	// awaited is what somebody else is to do, and came says that it was done.
+	awaited *rollout.Move
+	came    bool
+}
+
+// others waits for a move that is not ours.
+func (w *warden) others(ctx context.Context, m rollout.Move) error {
+	m.By = ""
+	w.awaited, w.came = &m, false
+	defer func() { w.awaited = nil }()
+	return w.target.follow(ctx, func(now *infer.Standing, r *infer.Reader, _ time.Duration) (bool, error) {
+		err := w.look(now, r)
+		return w.came, err
+	})
+}
+
+// autoscalerWrites is who scales for a HorizontalPodAutoscaler.
+const autoscalerWrites = "kube-controller-manager"
+
+// look ends the drill where somebody else writes what it holds, or where a guard breaks that is
+// to end it.
+func (w *warden) look(now *infer.Standing, r *infer.Reader) error {
+	acts := r.Acts()
+	for ; w.known < len(acts) && acts[w.known].Known(); w.known++ {
+		a := acts[w.known]
+		switch {
+		case w.target.wrote.has(a.RV) || a.By == trust.Writer:
+		case a.Move.Scale != nil && a.By == autoscalerWrites:
+			w.drill.Say("%s", a)
+		case w.awaited != nil && w.matches(a):
+			w.drill.Say("observed: %s", a)
+			w.came = true
+		default:
+			return fmt.Errorf("%w: %s", errInterference, a)
+		}
+	}
+	if why := r.Cut(); why != "" {
+		return fmt.Errorf("%w: %s", errInterference, why)
+	}
+	if !w.drill.Gate.Abort {
+		return nil
+	}
+	for _, g := range now.Params.Now(now.Rules, w.drill.Guards) {
+		if *g.Expected > g.Limit {
+			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
+		}
+	}
+	return nil
+}
+
+// errInterference makes a run invalid.
+var errInterference = errors.New("somebody else changed what the drill holds")
+
+// matches says whether an act is what was awaited. Which steps or replicas come is up to
+// who makes them, unless the script says so.
+func (w *warden) matches(a infer.Act) bool {
+	switch want := *w.awaited; {
+	case want.Steps != nil || want.Word == rollout.DropWeight:
+		return a.Move.Steps != nil
+	case want.Scale != nil:
+		return a.Move.Scale != nil && *a.Move.Scale == *want.Scale
+	case want.Word == rollout.Update: // by git that may be an older template
+		return a.Move.Word == rollout.Update || a.Move.Word == rollout.RollBack
+	default:
+		return a.Move.Word == want.Word && (want.Revision == 0 || a.Move.Revision == want.Revision)
+	}
+}
+
+// watchStopAnnotation stops the drill as soon as the annotation is set.
+func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, tape *livewatch.Tape) {
+	var why string
+	_, err := tape.Wait(ctx, runner.Rollouts, d.Namespace, func(s recorder.State) bool {
+		var v struct {
+			Metadata struct{ Annotations map[string]string }
+		}
+		if s.Name != d.Name || json.Unmarshal(s.Body, &v) != nil {
+			return false
+		}
+		text, pulled := v.Metadata.Annotations[StopAnnotation]
+		why = text
+		return pulled
+	})
+	if err == nil {
+		fail(stopped("the annotation %s was set: %s", StopAnnotation, why))
+	}
+}
+
+// How often the server is asked for a sign of life, and for how long there may be none.
+const (
+	pulse = 5 * time.Second
+	lost  = 30 * time.Second
+)
+
+// pulse ends the drill where the cluster cannot be reached any more.
+func (d *Drill) pulse(ctx context.Context, fail context.CancelCauseFunc) {
+	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), pulse))
+	if err != nil {
+		fail(err)
+		return
+	}
+	for last := d.Clock.Now(); d.sleep(ctx, pulse) == nil; {
+		_, err := kube.CoreV1().RESTClient().Get().AbsPath("/version").DoRaw(ctx)
+		if err == nil {
+			last = d.Clock.Now()
+		} else if d.Clock.Since(last) > lost {
+			fail(&EndedError{Why: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
+			return
+		}
+	}
+}

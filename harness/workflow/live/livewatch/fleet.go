@@ -1,0 +1,123 @@
+package livewatch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
+)
+
+// After is how long a fleet is watched once the new controller is ready.
+const After = time.Minute
+
+// Fleet records all Rollouts of the site while somebody replaces their controller, and judges
+// what that did to them. Ctx may end it before; then there is nothing to judge.
+func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err error) {
+	if dir, err = r.Dir(); err != nil {
+		return "", out, err
+	}
+	defer func() {
+		if out.Verdict.Outcome == "" {
+			err = errors.Join(err, os.RemoveAll(string(dir)))
+		}
+	}()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	t, err := r.Record(ctx, Raw(dir), fail)
+	if err != nil {
+		return dir, out, err
+	}
+	before, err := standing(t, r.Namespace)
+	if err != nil {
+		return dir, out, errors.Join(err, t.Close(ctx))
+	}
+	r.Say("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.Version)
+	turn, err := r.replaced(ctx, t)
+	if err = errors.Join(err, t.Close(ctx)); err != nil {
+		return dir, out, err
+	}
+	params, err := upgradenoop.Standing(before, r.Version, turn.version)
+	if err != nil {
+		return dir, out, err
+	}
+	err = r.record(dir, t, upgradenoop.Scenario{}.Name(), params, func(w *recording.Writer) error {
+		steps := params.Turns(int64(turn.begun), int64(turn.ready), int64(turn.end))
+		return infer.Tape(t.open).Copy(w, steps, func(*recording.Fact) (bool, error) { return true, nil })
+	})
+	if err != nil {
+		return dir, out, err
+	}
+	if out, err = engine.Judge(dir, engine.Prediction); err != nil {
+		return dir, out, err
+	}
+	return dir, out, errors.Join(engine.WriteReports(dir, out), dir.LinkLatest(), os.Remove(t.path))
+}
+
+// standing are the Rollouts that there are.
+func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
+	var all []*unstructured.Unstructured
+	for _, s := range t.Objects(runner.Rollouts, namespace) {
+		o := &unstructured.Unstructured{}
+		if err := json.Unmarshal(s.Body, &o.Object); err != nil {
+			return nil, err
+		}
+		all = append(all, o)
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("there is no Rollout in %s", namespace)
+	}
+	return all, nil
+}
+
+// turn is when another controller took the place.
+type turn struct {
+	version           string
+	begun, ready, end time.Duration
+}
+
+// replaced waits for another release, and for what it does at first.
+func (r Run) replaced(ctx context.Context, t *Tape) (turn, error) {
+	out := turn{}
+	await := func(ok func(*appsv1.Deployment) bool) (time.Duration, error) {
+		s, err := t.Wait(ctx, deployments.GroupResource().String(), r.Controller.Namespace, func(s recorder.State) bool {
+			d := &appsv1.Deployment{}
+			return s.Name == r.Controller.Name && json.Unmarshal(s.Body, d) == nil && ok(d)
+		})
+		if err != nil && ctx.Err() != nil {
+			err = infer.ErrNothing
+		}
+		return s.At, err
+	}
+	var err error
+	out.begun, err = await(func(d *appsv1.Deployment) bool {
+		out.version = releaseOf(d)
+		return out.version != "" && out.version != r.Version
+	})
+	if err != nil {
+		return out, err
+	}
+	r.Say("Argo Rollouts %s takes the place of %s", out.version, r.Version)
+	if out.ready, err = await(func(d *appsv1.Deployment) bool { return releaseOf(d) == out.version && ready(d) }); err != nil {
+		return out, err
+	}
+	r.Say("it is ready; what it does is watched for %s", After)
+	select {
+	case <-ctx.Done():
+	case <-r.Clock.After(After):
+	}
+	out.end = t.Now()
+	return out, nil
+}

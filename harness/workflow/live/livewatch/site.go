@@ -1,0 +1,184 @@
+// Package livewatch records what happens to Rollouts on a cluster that is somebody's, and
+// judges it as if a script had done it.
+package livewatch
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/clock"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+)
+
+// A Site is a namespace of a trusted cluster.
+type Site struct {
+	Access    *trust.Access
+	Namespace string
+	Clock     clock.WithTicker
+	// Controller is where Argo Rollouts runs, if that is watched too.
+	Controller *Controller
+}
+
+// needed is a resource that is recorded.
+type needed struct {
+	schema.GroupVersionResource
+	namespace string
+	// must: without it nothing can be told.
+	must bool
+}
+
+var (
+	replicaSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "replicasets"}
+	pods        = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
+	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
+)
+
+// needs are what tells of Rollouts, and of their controller where its upgrade is watched.
+func (s Site) needs() []needed {
+	out := []needed{{v1alpha1.RolloutGVR, s.Namespace, true}, {replicaSets, s.Namespace, true}}
+	for _, gvr := range []schema.GroupVersionResource{
+		deployments,
+		{Version: "v1", Resource: "services"},
+		{Group: "networking.istio.io", Version: "v1alpha3", Resource: "virtualservices"},
+		{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
+		{Group: "argoproj.io", Version: "v1alpha1", Resource: "analysisruns"},
+	} {
+		out = append(out, needed{gvr, s.Namespace, false})
+	}
+	if s.Controller != nil {
+		out = append(out, needed{pods, s.Namespace, true})
+		if s.Controller.Namespace != s.Namespace {
+			out = append(out, needed{deployments, s.Controller.Namespace, true})
+		}
+	}
+	return out
+}
+
+var reading = []string{"get", "list", "watch"}
+
+func (n needed) right() trust.Right {
+	return trust.Right{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
+}
+
+// Rights are those of somebody who watches the site.
+func (s Site) Rights() []trust.Right {
+	var out []trust.Right
+	for _, n := range s.needs() {
+		out = append(out, n.right())
+	}
+	return out
+}
+
+// optional returns resources that make results more exact, but that no command requires.
+func (s Site) optional() []needed {
+	if s.Controller != nil { // pods are required then
+		return nil
+	}
+	return []needed{{pods, s.Namespace, false}}
+}
+
+// OptionalRights returns permissions that belong in a new Role, but may be missing from an old one.
+func (s Site) OptionalRights() []trust.Right {
+	var out []trust.Right
+	for _, n := range s.optional() {
+		out = append(out, n.right())
+	}
+	return out
+}
+
+// choose says what can be recorded, and why the rest cannot.
+func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]string, error) {
+	lacks, err := s.Access.Missing(ctx, append(s.Rights(), s.OptionalRights()...))
+	if err != nil {
+		return nil, nil, err
+	}
+	lacking := func(n needed) bool {
+		return slices.ContainsFunc(lacks, func(r trust.Right) bool {
+			return r.Resource == n.GroupResource().String() && r.Namespace == n.namespace
+		})
+	}
+	if slices.ContainsFunc(s.needs(), func(n needed) bool { return n.must && lacking(n) }) {
+		return nil, nil, s.Access.Lacks(lacks)
+	}
+	kube, err := clientset.NewForConfig(s.Access.Config())
+	if err != nil {
+		return nil, nil, err
+	}
+	var out []recorder.Resource
+	unseen := map[string]string{}
+	for _, n := range append(s.needs(), s.optional()...) {
+		name := n.GroupResource().String()
+		served, err := kube.Discovery().ServerResourcesForGroupVersion(n.GroupVersion().String())
+		there := err == nil && slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == n.Resource })
+		switch {
+		case err != nil && !apierrors.IsNotFound(err):
+			return nil, nil, fmt.Errorf("asking %s what it serves: %w", s.Access.Context, err)
+		case !there && n.must:
+			return nil, nil, fmt.Errorf("%s has no %s: Argo Rollouts is not installed there", s.Access.Context, name)
+		case !there:
+			unseen[name] = "the cluster has no " + name
+		case lacking(n):
+			unseen[name] = "we have no right to watch " + name
+		default:
+			r := recorder.Resource{GVR: n.GroupVersionResource, Namespace: n.namespace}
+			if n.Resource != "pods" {
+				r.Trim = recorder.TrimForeign
+			}
+			out = append(out, r)
+		}
+	}
+	return out, unseen, nil
+}
+
+// server is what an API server says of itself.
+type server struct {
+	version string
+	// ahead is by how much its clock is ahead of ours, 0 where that is less than its answers
+	// can tell.
+	ahead time.Duration
+}
+
+// dated takes the time from an answer.
+type dated struct {
+	http.RoundTripper
+	at *time.Time
+}
+
+func (d dated) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := d.RoundTripper.RoundTrip(req)
+	if err == nil {
+		*d.at, _ = http.ParseTime(resp.Header.Get("Date")) // or the clocks count as equal
+	}
+	return resp, err
+}
+
+// ask asks for the server's version and time: objects carry times of its clock.
+func (s Site) ask(ctx context.Context) (server, error) {
+	var at time.Time
+	config := s.Access.Config()
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return dated{base, &at} })
+	kube, err := clientset.NewForConfig(config)
+	if err != nil {
+		return server{}, err
+	}
+	version, err := kube.Discovery().ServerVersion()
+	if err != nil {
+		return server{}, fmt.Errorf("asking %s for its version: %w", s.Access.Context, err)
+	}
+	out := server{version: version.GitVersion}
+	const exact = 2 * time.Second // dates have whole seconds
+	if ahead := at.Sub(s.Clock.Now()); !at.IsZero() && ahead.Abs() >= exact {
+		out.ahead = ahead
+	}
+	return out, ctx.Err()
+}

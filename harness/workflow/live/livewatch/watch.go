@@ -1,0 +1,190 @@
+package livewatch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// A Run is what a recording says of itself.
+type Run struct {
+	Site
+	// Drill and Cell name it.
+	Drill, Cell string
+	// Version is the release of Argo Rollouts.
+	Version string
+	// Production is how many replicas there are in production, 0 if nobody said.
+	Production int
+	Guards     map[string]float64
+	Gate       judge.Gate
+	Results    string
+	// Reckon is our own version.
+	Reckon string
+	// Say tells of what happens.
+	Say func(format string, args ...any)
+}
+
+// rawFile is the recording of the whole namespace, of which what is about the Rollout stays.
+const rawFile = "witnessed.jsonl.zst"
+
+// Dir makes the run's directory.
+func (r Run) Dir() (engine.RunDir, error) {
+	cell := plan.Cell{
+		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name, Guards: r.Guards, Gate: r.Gate, Repeat: 1,
+		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.Version},
+	}
+	return engine.NewRunDir(r.Results, engine.RunPlan{Repetition: 1, Cell: cell}, r.Clock.Now())
+}
+
+// Raw is where the whole namespace is recorded.
+func Raw(dir engine.RunDir) string { return dir.File(rawFile) }
+
+// Judge tells what was done to a Rollout, makes an ordinary recording of it, and judges that.
+// The error wraps seen.ErrNothing where there is nothing to judge.
+func (r Run) Judge(dir engine.RunDir, t *Tape, name string) (report.Run, error) {
+	story, err := infer.Read(t.open, t.base, r.Namespace, name, r.Version)
+	if err != nil {
+		return report.Run{}, err
+	}
+	story.Params.Found.Unseen, story.Params.ProductionReplicas = t.Unseen, r.Production
+	if err := r.write(dir, t, name, story); err != nil {
+		return report.Run{}, err
+	}
+	run, err := engine.Judge(dir, engine.Prediction)
+	if err != nil {
+		return report.Run{}, err
+	}
+	return run, errors.Join(engine.WriteReports(dir, run), dir.LinkLatest(), os.Remove(t.path))
+}
+
+func (r Run) write(dir engine.RunDir, t *Tape, name string, story *infer.Story) error {
+	return r.record(dir, t, rollout.Scenario{}.Name(), story.Params, func(w *recording.Writer) error {
+		return story.Write(t.open, r.Namespace, name, w)
+	})
+}
+
+// record makes the run's recording, of a scenario that somebody has played.
+func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, facts func(*recording.Writer) error) error {
+	params, err := json.Marshal(of)
+	if err != nil {
+		return err
+	}
+	f, err := os.Create(dir.File(engine.RecordingFile))
+	if err != nil {
+		return fmt.Errorf("making the recording: %w", err)
+	}
+	defer f.Close()
+	w, err := recording.NewWriter(f, recording.Header{
+		RunID: filepath.Base(string(dir)), Drill: r.Drill, Cell: r.Cell, Repetition: 1, Scenario: scenarioName, Params: params,
+		Guards: r.Guards, Gate: map[string]string{"claims": r.Gate.Claims, "guards": r.Gate.Guards},
+		Components: []recording.Component{
+			{Name: scenario.Kubernetes, Version: t.Kubernetes, Source: cluster.Existing.Name},
+			{Name: scenario.ArgoRollouts, Version: r.Version, Source: cluster.Existing.Name},
+		},
+		Cluster: recording.Cluster{
+			Provider: cluster.Existing.Name, Fidelity: r.fidelity(), Offers: []string{string(cluster.Observed)},
+			Facts: map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.UID},
+		},
+		Base: t.base, Reckon: r.Reckon,
+	})
+	if err != nil {
+		return err
+	}
+	return errors.Join(facts(w), f.Sync())
+}
+
+// calm is how long nothing more may happen before a watch ends by itself.
+const calm = 5 * time.Second
+
+// Watch records what others do to a Rollout until nothing more follows on it, or ctx ends,
+// and judges it.
+func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out report.Run, err error) {
+	if dir, err = r.Dir(); err != nil {
+		return "", out, err
+	}
+	defer func() {
+		if err != nil && errors.Is(err, infer.ErrNothing) || out.Verdict.Outcome == "" {
+			err = errors.Join(err, os.RemoveAll(string(dir)))
+		}
+	}()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	t, err := r.Record(ctx, Raw(dir), fail)
+	if err != nil {
+		return dir, out, err
+	}
+	live := t.Follow(r.Namespace, name)
+	if err := r.There(t, name); err != nil {
+		return dir, out, errors.Join(err, t.Close(ctx))
+	}
+	r.Say("watching %s/%s on %s", r.Namespace, name, r.Access.Context)
+	err = r.await(ctx, t, live)
+	if err = errors.Join(err, t.Close(ctx)); err != nil {
+		return dir, out, err
+	}
+	out, err = r.Judge(dir, t, name)
+	return dir, out, err
+}
+
+// await returns when nothing more follows, or ctx ends.
+func (r Run) await(ctx context.Context, t *Tape, live *infer.Live) error {
+	tick := r.Clock.NewTicker(time.Second)
+	defer tick.Stop()
+	states, told, over := 0, 0, false
+	for since := t.Now(); !over || t.Now()-since < calm; {
+		select {
+		case <-ctx.Done():
+			return t.Err()
+		case <-tick.C():
+		}
+		if n := live.Len(); n == states {
+			continue
+		} else {
+			states, since = n, t.Now()
+		}
+		reader, err := live.Reader()
+		if err != nil {
+			return err
+		}
+		acts := reader.Acts()
+		for ; told < len(acts) && acts[told].Known(); told++ {
+			r.Say("%s", acts[told])
+		}
+		story, err := reader.Story(r.Version, t.base, t.Now())
+		over = err == nil && story.Over
+	}
+	return nil
+}
+
+// There is an error for a Rollout that there is not.
+func (s Site) There(t *Tape, name string) error {
+	if _, there := t.Latest(runner.Rollouts, s.Namespace, name); there {
+		return nil
+	}
+	var names []string
+	for _, s := range t.Objects(runner.Rollouts, s.Namespace) {
+		names = append(names, s.Name)
+	}
+	there := "there is none"
+	if len(names) > 0 {
+		there = "there are " + strings.Join(names[:min(len(names), 10)], ", ")
+	}
+	return fmt.Errorf("%s has no Rollout %s in %s%s; %s", s.Access.Context, name, s.Namespace, suggest.Hint(name, names), there)
+}

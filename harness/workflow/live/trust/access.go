@@ -1,0 +1,215 @@
+package trust
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/recording/recorder"
+)
+
+// Wish is what somebody wants of a cluster.
+type Wish struct {
+	Context   string
+	Namespace string
+	Tier      Tier
+}
+
+// Access is a trusted cluster: only Open makes one that leads anywhere.
+type Access struct {
+	// Cluster is the entry that grants the access. Its Namespaces also include those of the
+	// cluster's other entries for the same kind of use, since every tier may read.
+	Cluster
+	// KubeSystemAnnotations are the annotations of the namespace kube-system.
+	KubeSystemAnnotations map[string]string
+
+	config *rest.Config
+}
+
+// answerLimit bounds the wait for a server's first answer.
+const answerLimit = 30 * time.Second
+
+// Open looks whether a cluster may be touched so, and how far. Server and certificate
+// authority are checked before credentials are sent anywhere, the UID of kube-system after,
+// as many clusters may be behind one address. What is not trusted is a Refusal.
+func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error) {
+	f, err := p.find(w.Context)
+	if err != nil {
+		return nil, err
+	}
+	trusted, err := read(p.file())
+	if err != nil {
+		return nil, err
+	}
+	candidates, err := f.among(trusted, p.file(), now)
+	if err != nil {
+		return nil, err
+	}
+	config, err := f.rest()
+	if err != nil {
+		return nil, err
+	}
+	system, err := getKubeSystem(ctx, w.Context, config)
+	if err != nil {
+		return nil, err
+	}
+	uid := string(system.UID)
+	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.UID != uid })
+	if len(entries) == 0 {
+		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
+			w.Context, candidates[0].place, uid, candidates[0].UID)
+	}
+	c, err := selectEntry(entries, w)
+	if err != nil {
+		return nil, err
+	}
+	return &Access{Cluster: c, KubeSystemAnnotations: system.Annotations, config: config}, nil
+}
+
+// selectEntry returns the entry, among those of one cluster, that grants w.
+func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
+	remedy := Command(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
+	refuseTier := func(c Cluster) error {
+		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.place, w.Context, c.Tier, w.Tier, remedy)
+	}
+	relevant := slices.DeleteFunc(slices.Clone(entries), func(c Cluster) bool { return !c.Tier.like(w.Tier) })
+	if len(relevant) == 0 {
+		return Cluster{}, refuseTier(entries[0])
+	}
+	var namespaces []string
+	for _, c := range relevant {
+		namespaces = append(namespaces, without(c.Namespaces, namespaces)...)
+	}
+	matching := slices.DeleteFunc(slices.Clone(relevant), func(c Cluster) bool {
+		return w.Namespace != "" && !slices.Contains(c.Namespaces, w.Namespace)
+	})
+	if len(matching) == 0 {
+		return Cluster{}, Refuse("the namespace %s is not among those of %s that %s trusts: %s. To add it: %s",
+			w.Namespace, w.Context, relevant[0].place, strings.Join(namespaces, ", "), remedy)
+	}
+	// If a hand-edited file lists a namespace twice, the first entry decides.
+	c := matching[0]
+	if !c.Tier.Allows(w.Tier) {
+		return Cluster{}, refuseTier(c)
+	}
+	c.Namespaces = namespaces
+	return c, nil
+}
+
+// Command returns the command line that trusts a namespace for a tier.
+func Command(context, namespace string, tier Tier) string {
+	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
+}
+
+func (p Place) file() string {
+	if p.File == "" {
+		return DefaultFile
+	}
+	return p.File
+}
+
+// among are the entries that a context may be, as far as that can be told without asking it.
+func (f *found) among(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
+	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !same(c.Server, f.server) })
+	if len(here) == 0 {
+		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there", file, f.context, f.server, f.context)
+	}
+	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CA != f.ca })
+	if len(known) == 0 {
+		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context, here[0].place, f.ca, here[0].CA)
+	}
+	live := slices.DeleteFunc(slices.Clone(known), func(c Cluster) bool { return c.expired(now) })
+	if len(live) == 0 {
+		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].place, f.context, known[0].Expires)
+	}
+	return live, nil
+}
+
+// getKubeSystem reads the namespace kube-system, whose UID identifies the cluster.
+func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*corev1.Namespace, error) {
+	kube, err := clientset.NewForConfig(WithResponseTimeout(config, answerLimit))
+	if err != nil {
+		return nil, fmt.Errorf("the context %s: %w", name, err)
+	}
+	ns, err := kube.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
+	switch {
+	case apierrors.IsForbidden(err):
+		return nil, Refuse("the context %s may not get the namespace kube-system, whose UID identifies the cluster. "+
+			"`reckon watch -n NAMESPACE -o role` prints the RBAC objects to apply", name)
+	case apierrors.IsUnauthorized(err):
+		return nil, Refuse("%s does not take the credentials of its context: %v", name, err)
+	case err != nil:
+		return nil, fmt.Errorf("identifying the cluster of the context %s: %w", name, err)
+	}
+	return ns, nil
+}
+
+// Look says what an entry for a context would be, of which nothing is trusted yet.
+func (p Place) Look(ctx context.Context, name string) (Cluster, error) {
+	f, err := p.find(name)
+	if err != nil {
+		return Cluster{}, err
+	}
+	config, err := f.rest()
+	if err != nil {
+		return Cluster{}, err
+	}
+	system, err := getKubeSystem(ctx, name, config)
+	if err != nil {
+		return Cluster{}, err
+	}
+	return Cluster{Context: name, Server: f.server, CA: f.ca, UID: string(system.UID)}, nil
+}
+
+// Write is a kind of write to an object that a plan names.
+type Write struct {
+	// Verb and Resource are as a recording has them: "patch", "rollouts.argoproj.io/status".
+	Verb     string `json:"verb"`
+	Resource string `json:"resource"`
+	// Name is "namespace/name".
+	Name string `json:"name"`
+}
+
+func (w Write) String() string { return w.Verb + " " + w.Resource + " " + w.Name }
+
+// ErrNotPlanned is returned for a write that nobody was told of. It never leaves this machine.
+var ErrNotPlanned = errors.New("this write is not part of the plan")
+
+// questions are calls by POST that leave nothing behind: may we do that?
+const questions = "selfsubjectaccessreviews.authorization.k8s.io"
+
+// Config is for clients that may read, and write no more than that.
+func (a *Access) Config(writes ...Write) *rest.Config {
+	config := rest.CopyConfig(a.config)
+	prefix := recorder.ServerPath(config)
+	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return gate{base, prefix, writes} })
+	return config
+}
+
+type gate struct {
+	base   http.RoundTripper
+	prefix string
+	writes []Write
+}
+
+// RoundTrip implements http.RoundTripper.
+func (g gate) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.Method != http.MethodGet && req.Method != http.MethodHead {
+		verb, resource, name := recorder.Asked(req, g.prefix)
+		if w := (Write{verb, resource, name}); (verb != "create" || resource != questions) && !slices.Contains(g.writes, w) {
+			return nil, fmt.Errorf("%w: %s", ErrNotPlanned, w)
+		}
+	}
+	return g.base.RoundTrip(req)
+}

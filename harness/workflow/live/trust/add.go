@@ -1,0 +1,151 @@
+package trust
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"reckon.dev/reckon/harness/util/atomicfile"
+)
+
+const header = `# Clusters that Reckon may touch, where and how far: review it as you would a Role.
+apiVersion: ` + apiVersion + `
+kind: ` + kind + `
+clusters:
+`
+
+// text is the entry as the file has it. Names of contexts and namespaces, and addresses, may hold
+// what YAML takes for something else.
+func (c Cluster) text() string {
+	var names []string
+	for _, name := range c.Namespaces {
+		names = append(names, fmt.Sprintf("%q", name))
+	}
+	return fmt.Sprintf(`- context: %q
+  server: %q
+  ca: %s
+  uid: %q
+  namespaces: [%s]
+  tier: %s
+  expires: %q
+`, c.Context, c.Server, c.CA, c.UID, strings.Join(names, ", "), c.Tier, c.Expires)
+}
+
+// Add sets the tier and expiry of c's namespaces in the trust file, and returns the tier that each
+// had before, if any. Other namespaces of the cluster keep their tier and expiry, so raising one
+// namespace never raises another. Comments in the file are kept.
+func Add(path string, c Cluster) (previous map[string]Tier, err error) {
+	before, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		text = []byte(header)
+	} else if err != nil {
+		return nil, err
+	}
+	previous = map[string]Tier{}
+	entries, updated := slices.Clone(before), false
+	for i, old := range before {
+		if old.UID != c.UID || !same(old.Server, c.Server) || !old.Tier.like(c.Tier) {
+			continue
+		}
+		if old.CA != c.CA {
+			return nil, fmt.Errorf("%s has this cluster with the certificate authority %s, but the context %s has %s. "+
+				"If it was rotated, delete that entry and run this command again", old.place, old.CA, c.Context, c.CA)
+		}
+		others := without(old.Namespaces, c.Namespaces)
+		for _, namespace := range without(old.Namespaces, others) {
+			previous[namespace] = cmp.Or(previous[namespace], old.Tier)
+		}
+		entries[i].Namespaces = others
+		if len(others) == 0 && !updated {
+			entries[i].Namespaces, entries[i].Tier, entries[i].Expires = c.Namespaces, c.Tier, c.Expires
+			updated = true
+		}
+	}
+	if len(previous) > 0 {
+		if text, err = rewrite(text, entries); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	want := slices.DeleteFunc(entries, func(c Cluster) bool { return len(c.Namespaces) == 0 })
+	if !updated {
+		text = []byte(strings.TrimRight(string(text), "\n") + "\n" + c.text())
+		want = append(want, c)
+	}
+	if after, err := parse(path, text); err != nil || !slices.EqualFunc(after, want, equal) {
+		return nil, fmt.Errorf("%s cannot be edited safely because of its layout: add this to it by hand, "+
+			"and remove these namespaces from the cluster's other entries\n%s", path, c.text())
+	}
+	return previous, atomicfile.WriteFile(path, text)
+}
+
+// rewrite stores the namespaces, tier and expiry of entries, which correspond by index to those in
+// text. It removes entries without namespaces. The caller must verify the result, because YAML
+// aliases and merge keys can make one edit affect several entries.
+func rewrite(text []byte, entries []Cluster) ([]byte, error) {
+	var doc yaml.Node
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		return nil, err
+	}
+	list := field(doc.Content[0], "clusters")
+	var kept []*yaml.Node
+	for i, node := range list.Content {
+		c := entries[i]
+		if len(c.Namespaces) == 0 {
+			continue
+		}
+		field(node, "tier").Value, field(node, "expires").Value = string(c.Tier), c.Expires
+		namespaces := field(node, "namespaces")
+		namespaces.Content = slices.DeleteFunc(namespaces.Content, func(n *yaml.Node) bool { return !slices.Contains(c.Namespaces, n.Value) })
+		for _, name := range c.Namespaces {
+			if !slices.ContainsFunc(namespaces.Content, func(n *yaml.Node) bool { return n.Value == name }) {
+				namespaces.Content = append(namespaces.Content, &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: name})
+			}
+		}
+		kept = append(kept, node)
+	}
+	list.Content = kept
+	var out bytes.Buffer
+	encoder := yaml.NewEncoder(&out)
+	encoder.SetIndent(2)
+	encoder.CompactSeqIndent()
+	err := errors.Join(encoder.Encode(&doc), encoder.Close())
+	return out.Bytes(), err
+}
+
+// field returns the value of a key in a mapping, or a detached node if the key is missing.
+func field(mapping *yaml.Node, key string) *yaml.Node {
+	for i := 0; i+1 < len(mapping.Content); i += 2 {
+		if mapping.Content[i].Value == key {
+			return mapping.Content[i+1]
+		}
+	}
+	return &yaml.Node{}
+}
+
+// without returns the names that are not in excluded.
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
+}
+
+// equal compares entries, ignoring their source location and the order of their namespaces.
+func equal(a, b Cluster) bool {
+	a.place, b.place = "", ""
+	a.Namespaces, b.Namespaces = slices.Sorted(slices.Values(a.Namespaces)), slices.Sorted(slices.Values(b.Namespaces))
+	return reflect.DeepEqual(a, b)
+}
+
+func same(a, b string) bool {
+	return strings.EqualFold(strings.TrimRight(a, "/"), strings.TrimRight(b, "/"))
+}

@@ -1,0 +1,204 @@
+package trust
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/yaml"
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // the auth providers of kubectl, such as oidc
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/tools/clientcmd/api"
+
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// Place is where kubeconfigs and trust are looked for.
+type Place struct {
+	// Kubeconfig is a file; empty: those of KUBECONFIG, or else ~/.kube/config.
+	Kubeconfig string
+	// File has what is trusted; empty: DefaultFile.
+	File   string
+	Getenv func(string) string
+}
+
+// files are the kubeconfigs, which are merged as kubectl does it.
+func (p Place) files() []string {
+	switch env := p.Getenv(clientcmd.RecommendedConfigPathEnvVar); {
+	case p.Kubeconfig != "":
+		return []string{p.Kubeconfig}
+	case env != "":
+		return slices.DeleteFunc(filepath.SplitList(env), func(file string) bool { return file == "" })
+	}
+	return []string{filepath.Join(p.Getenv("HOME"), clientcmd.RecommendedHomeDir, clientcmd.RecommendedFileName)}
+}
+
+// found is a context of a kubeconfig, of which nothing was used yet.
+type found struct {
+	context, server, ca string
+	config              clientcmd.ClientConfig
+	// plugins are the programs that may give credentials.
+	plugins api.PluginPolicy
+}
+
+// find reads a context. The current one is never taken by itself: it is shared by all
+// that runs on a machine, and changes behind one's back.
+func (p Place) find(context string) (*found, error) {
+	files := p.files()
+	if p.Kubeconfig != "" {
+		if _, err := os.Stat(p.Kubeconfig); err != nil {
+			return nil, fmt.Errorf("--kubeconfig: %w", err)
+		}
+	}
+	rules := &clientcmd.ClientConfigLoadingRules{Precedence: files}
+	loaded, err := rules.Load()
+	if err != nil {
+		return nil, fmt.Errorf("reading the kubeconfig: %w", err)
+	}
+	names := slices.Sorted(maps.Keys(loaded.Contexts))
+	if context == "" {
+		current := ""
+		if loaded.CurrentContext != "" {
+			current = fmt.Sprintf(", such as %s, which is current", loaded.CurrentContext)
+		}
+		return nil, Refuse("--context is missing: name the cluster%s. The current context is never taken by itself", current)
+	}
+	of, ok := loaded.Contexts[context]
+	if !ok {
+		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context, suggest.Hint(context, names), some(names))
+	}
+	cluster, ok := loaded.Clusters[of.Cluster]
+	if !ok {
+		return nil, Refuse("the context %s names the cluster %q, which %s does not have", context, of.Cluster, strings.Join(files, " and "))
+	}
+	out := &found{context: context, server: cluster.Server}
+	switch {
+	case cluster.InsecureSkipTLSVerify:
+		return nil, Refuse("the context %s has insecure-skip-tls-verify: anybody could answer in the cluster's place. Give it the cluster's certificate authority", context)
+	case !strings.HasPrefix(strings.ToLower(cluster.Server), "https://"):
+		return nil, Refuse("the context %s leads to %q, expected an address that begins with https://", context, cluster.Server)
+	}
+	if out.ca, err = fingerprintOf(cluster); err != nil {
+		return nil, fmt.Errorf("the certificate authority of the context %s: %w", context, err)
+	}
+	if out.plugins, err = p.pluginPolicy(); err != nil {
+		return nil, err
+	}
+	// With the rules, client-go saves refreshed OIDC tokens to the kubeconfig, as kubectl does. An
+	// issuer that rotates refresh tokens would otherwise invalidate the user's login.
+	out.config = clientcmd.NewNonInteractiveClientConfig(*loaded, context, &clientcmd.ConfigOverrides{}, rules)
+	return out, nil
+}
+
+// rest is what a client is made of; it must not be before the cluster is trusted.
+func (f *found) rest() (*rest.Config, error) {
+	config, err := f.config.ClientConfig()
+	if err != nil {
+		return nil, fmt.Errorf("the context %s: %w", f.context, err)
+	}
+	config.QPS, config.UserAgent = -1, Writer
+	if config.ExecProvider != nil {
+		config.ExecProvider.PluginPolicy = f.plugins
+	}
+	return config, nil
+}
+
+// Writer is how Reckon is called in managedFields: what comes before the slash of a user
+// agent is (apiserver pkg/endpoints/handlers/create.go, managerOrUserAgent, v0.37.2).
+const Writer = "reckon"
+
+// some are the first of many names.
+func some(names []string) string {
+	const most = 10
+	if len(names) > most {
+		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", len(names)-most)
+	}
+	return cmp.Or(strings.Join(names, ", "), "none")
+}
+
+// systemRoots stands for a kubeconfig without a certificate authority of its own.
+const systemRoots = "system-roots"
+
+func fingerprintOf(cluster *api.Cluster) (string, error) {
+	data := cluster.CertificateAuthorityData
+	if len(data) == 0 && cluster.CertificateAuthority != "" {
+		var err error
+		if data, err = os.ReadFile(cluster.CertificateAuthority); err != nil {
+			return "", err
+		}
+	}
+	if len(data) == 0 {
+		return systemRoots, nil
+	}
+	return Fingerprint(data)
+}
+
+// Fingerprint is the SHA-256 of all certificates in a PEM text, whatever is around them.
+func Fingerprint(text []byte) (string, error) {
+	sum, n := sha256.New(), 0
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			sum.Write(block.Bytes)
+			n++
+		}
+	}
+	if n == 0 {
+		return "", errors.New("it holds no certificate in PEM")
+	}
+	return "sha256:" + hex.EncodeToString(sum.Sum(nil)), nil
+}
+
+// pluginPolicy is what kubectl allows of programs that give credentials: its kuberc says
+// so (https://kubernetes.io/docs/reference/kubectl/kuberc/). Several documents are versions
+// of one; the first that has a policy counts.
+func (p Place) pluginPolicy() (api.PluginPolicy, error) {
+	path := p.Getenv("KUBERC")
+	if path == "off" {
+		return api.PluginPolicy{}, nil
+	}
+	given := path != ""
+	if !given {
+		path = filepath.Join(p.Getenv("HOME"), clientcmd.RecommendedHomeDir, "kuberc")
+	}
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) && !given {
+		return api.PluginPolicy{}, nil
+	}
+	if err != nil {
+		return api.PluginPolicy{}, fmt.Errorf("reading kubectl's preferences: %w", err)
+	}
+	defer f.Close()
+	for d := yaml.NewYAMLOrJSONDecoder(f, 4096); ; {
+		var preference struct {
+			Policy    api.PolicyType `json:"credentialPluginPolicy"`
+			Allowlist []struct {
+				Name    string `json:"name"`
+				Command string `json:"command"`
+			} `json:"credentialPluginAllowlist"`
+		}
+		if err := d.Decode(&preference); errors.Is(err, io.EOF) {
+			return api.PluginPolicy{}, nil
+		} else if err != nil { // what it allows is then unknown
+			return api.PluginPolicy{}, Refuse("%s says which programs may give credentials, and cannot be read: %v", path, err)
+		}
+		if preference.Policy == "" {
+			continue
+		}
+		out := api.PluginPolicy{PolicyType: preference.Policy}
+		for _, entry := range preference.Allowlist {
+			out.Allowlist = append(out.Allowlist, api.AllowlistEntry{Command: entry.Command + entry.Name}) // one of them is set
+		}
+		return out, nil
+	}
+}

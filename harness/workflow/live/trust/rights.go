@@ -1,0 +1,98 @@
+package trust
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"reckon.dev/reckon/harness/infra/clientset"
+)
+
+// A Right is what somebody may do with objects of a resource in a namespace.
+type Right struct {
+	Namespace string
+	// Resource is as a recording has it, with a subresource: "rollouts.argoproj.io/status".
+	Resource string
+	Verbs    []string
+	// Names are the only objects that it is about; nil: all.
+	Names []string
+}
+
+// parts are the API group, and the resource as a Role has it.
+func (r Right) parts() (group, resource string) {
+	full, sub, nested := strings.Cut(r.Resource, "/")
+	resource, group, _ = strings.Cut(full, ".")
+	if nested {
+		resource += "/" + sub
+	}
+	return group, resource
+}
+
+func (r Right) String() string {
+	name := ""
+	if len(r.Names) > 0 {
+		name = " " + strings.Join(r.Names, ", ")
+	}
+	return fmt.Sprintf("%s %s%s in %s", strings.Join(r.Verbs, ", "), r.Resource, name, r.Namespace)
+}
+
+// Lacks is the refusal for want of rights.
+func (a *Access) Lacks(rights []Right) error {
+	var out []string
+	for _, r := range rights {
+		out = append(out, r.String())
+	}
+	return Refuse("the context %s has no right to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
+}
+
+// Missing are those of the rights that the context does not have. The server is asked, and
+// nothing is tried.
+func (a *Access) Missing(ctx context.Context, rights []Right) ([]Right, error) {
+	kube, err := clientset.NewForConfig(a.Config())
+	if err != nil {
+		return nil, err
+	}
+	lacks, errs := make([]Right, len(rights)), make([]error, len(rights))
+	var all sync.WaitGroup
+	for i, r := range rights {
+		all.Go(func() { lacks[i], errs[i] = lacking(ctx, kube, r) })
+	}
+	all.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return nil, fmt.Errorf("asking %s what its context may do: %w", a.Context, err)
+		}
+	}
+	return slices.DeleteFunc(lacks, func(r Right) bool { return len(r.Verbs) == 0 }), nil
+}
+
+// lacking is what of a right is not there.
+func lacking(ctx context.Context, kube clientset.Interface, r Right) (Right, error) {
+	group, resource := r.parts()
+	resource, sub, _ := strings.Cut(resource, "/")
+	names := r.Names
+	if names == nil {
+		names = []string{""}
+	}
+	out := Right{Namespace: r.Namespace, Resource: r.Resource, Names: r.Names}
+	for _, verb := range r.Verbs {
+		for _, name := range names {
+			asked := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
+				Namespace: r.Namespace, Verb: verb, Group: group, Resource: resource, Subresource: sub, Name: name,
+			}}}
+			answer, err := kube.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, asked, metav1.CreateOptions{})
+			if err != nil {
+				return out, err
+			}
+			if !answer.Status.Allowed && !slices.Contains(out.Verbs, verb) {
+				out.Verbs = append(out.Verbs, verb)
+			}
+		}
+	}
+	return out, nil
+}

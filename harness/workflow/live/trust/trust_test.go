@@ -1,0 +1,394 @@
+package trust_test
+
+import (
+	"cmp"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/tools/clientcmd/api"
+	"pgregory.net/rapid"
+
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/live/trust"
+)
+
+// server answers as an API server does that is asked for one namespace.
+type server struct {
+	*httptest.Server
+	uid  string
+	code int
+
+	mu    sync.Mutex
+	asked []string
+}
+
+func newServer(t *testing.T, uid string) *server {
+	t.Helper()
+	s := &server{uid: uid, code: http.StatusOK}
+	s.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.asked = append(s.asked, r.Method+" "+r.URL.Path+" "+r.Header.Get("Authorization"))
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(s.code)
+		if s.code != http.StatusOK {
+			fmt.Fprintf(w, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":%d,"reason":%q,"message":"no"}`, s.code,
+				map[int]string{http.StatusForbidden: "Forbidden", http.StatusUnauthorized: "Unauthorized"}[s.code])
+			return
+		}
+		fmt.Fprintf(w, `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system","uid":%q}}`, s.uid)
+	}))
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *server) ca() []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
+}
+
+// kubeconfig is one as a user has it, with a change.
+func kubeconfig(t *testing.T, s *server, change func(*api.Config)) string {
+	t.Helper()
+	config := api.NewConfig()
+	config.Clusters["c"] = &api.Cluster{Server: s.URL, CertificateAuthorityData: s.ca()}
+	config.AuthInfos["u"] = &api.AuthInfo{Token: "secret"}
+	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
+	config.CurrentContext = "stage"
+	if change != nil {
+		change(config)
+	}
+	file := filepath.Join(t.TempDir(), "kubeconfig")
+	if err := clientcmd.WriteToFile(*config, file); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+var now = time.Date(2027, 1, 20, 12, 0, 0, 0, time.UTC)
+
+// env is a machine that has nothing but what a test gives it.
+func env(pairs map[string]string) func(string) string {
+	return func(name string) string { return pairs[name] }
+}
+
+// trusted makes a place whose file trusts the server for shop, up to the tier status.
+func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Place {
+	t.Helper()
+	p := trust.Place{Kubeconfig: kubeconfig(t, s, nil), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
+	c, err := p.Look(t.Context(), "stage")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Status, "2027-01-31"
+	if change != nil {
+		change(&c)
+	}
+	if _, err := trust.Add(p.File, c); err != nil {
+		t.Fatal(err)
+	}
+	s.mu.Lock()
+	s.asked = nil
+	s.mu.Unlock()
+	return p
+}
+
+func TestWhatIsNotTrustedIsRefused(t *testing.T) {
+	t.Parallel()
+	shop := trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Watch}
+	wish := func(change func(*trust.Wish)) trust.Wish { w := shop; change(&w); return w }
+	for name, c := range map[string]struct {
+		entry func(*trust.Cluster)
+		place func(*testing.T, *server, *trust.Place)
+		wish  trust.Wish
+		now   time.Time
+		want  string
+		// asked: the server has seen our credentials.
+		asked bool
+	}{
+		"a context that is only current": {wish: wish(func(w *trust.Wish) { w.Context = "" }), want: "--context is missing: name the cluster, such as stage, which is current"},
+		"a context that there is not":    {wish: wish(func(w *trust.Wish) { w.Context = "stge" }), want: `has no context "stge", did you mean "stage"?`},
+		"a cluster that nobody wrote down": {
+			entry: func(c *trust.Cluster) { c.Server = "https://elsewhere" }, wish: shop, want: "does not trust stage (https://127.0.0.1",
+		},
+		"another certificate authority": {entry: func(c *trust.Cluster) { c.CA = "sha256:00" }, wish: shop, want: "has another certificate authority than"},
+		"trust that has ended":          {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
+		"another cluster at the same address": {
+			place: func(_ *testing.T, s *server, _ *trust.Place) { s.uid = "other" }, wish: shop, asked: true,
+			want: "is another cluster behind the same address than",
+		},
+		"a namespace that is not listed": {wish: wish(func(w *trust.Wish) { w.Namespace = "prod" }), want: "the namespace prod is not among those of stage", asked: true},
+		"more than the tier":             {wish: wish(func(w *trust.Wish) { w.Tier = trust.Template }), want: "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template", asked: true},
+		"no right to see which cluster it is": {
+			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusForbidden }, wish: shop, asked: true,
+			want: "may not get the namespace kube-system",
+		},
+		"credentials that are not taken": {
+			place: func(_ *testing.T, s *server, _ *trust.Place) { s.code = http.StatusUnauthorized }, wish: shop, asked: true, want: "does not take the credentials",
+		},
+		"a server that anybody could be": {
+			place: func(t *testing.T, s *server, p *trust.Place) {
+				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) {
+					c.Clusters["c"].InsecureSkipTLSVerify, c.Clusters["c"].CertificateAuthorityData = true, nil
+				})
+			}, wish: shop, want: "has insecure-skip-tls-verify",
+		},
+		"a server without TLS": {
+			place: func(t *testing.T, s *server, p *trust.Place) {
+				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) { c.Clusters["c"].Server = "http://127.0.0.1:1" })
+			}, wish: shop, want: "expected an address that begins with https://",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServer(t, "stage-uid")
+			p := trusted(t, s, c.entry)
+			if c.place != nil {
+				c.place(t, s, &p)
+			}
+			if c.now.IsZero() {
+				c.now = now
+			}
+			_, err := p.Open(t.Context(), c.now, c.wish)
+			refusal, ok := errors.AsType[*trust.Refusal](err)
+			if !ok || !strings.Contains(refusal.Why, c.want) || strings.Contains(err.Error(), "\n") {
+				t.Errorf("got %v\nwant a refusal with %q", err, c.want)
+			}
+			if (len(s.asked) > 0) != c.asked {
+				t.Errorf("the server was asked %q", s.asked)
+			}
+		})
+	}
+}
+
+// What is trusted can be read, and written as far as a plan says.
+func TestWritesBeyondThePlanDoNotLeave(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "stage-uid")
+	access, err := trusted(t, s, nil).Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Status})
+	if err != nil {
+		t.Fatal(err)
+	}
+	planned := trust.Write{Verb: "patch", Resource: "rollouts.argoproj.io/status", Name: "shop/checkout"}
+	client, err := rest.HTTPClientFor(access.Config(planned))
+	if err != nil {
+		t.Fatal(err)
+	}
+	paths := []string{
+		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/status", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout",
+		"/apis/argoproj.io/v1alpha1/namespaces/prod/rollouts/checkout/status", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts",
+		"/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/cart/status", "/api/v1/namespaces/shop", "/api/v1/namespaces/shop/pods/a", "/version",
+		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/scale",
+	}
+	methods := []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
+	rapid.Check(t, func(rt *rapid.T) {
+		method, path := rapid.SampledFrom(methods).Draw(rt, "method"), rapid.SampledFrom(paths).Draw(rt, "path")
+		req, err := http.NewRequestWithContext(t.Context(), method, s.URL+path, nil)
+		if err != nil {
+			rt.Fatal(err)
+		}
+		resp, err := client.Do(req)
+		if err == nil {
+			resp.Body.Close()
+		}
+		allowed := method == http.MethodGet || method == http.MethodPatch && path == paths[0] || method == http.MethodPost && strings.HasSuffix(path, "reviews")
+		if allowed && err != nil || !allowed && !errors.Is(err, trust.ErrNotPlanned) {
+			rt.Errorf("%s %s: %v, allowed: %v", method, path, err, allowed)
+		}
+	})
+}
+
+func TestAProgramForCredentialsRunsAsKubectlAllows(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ kuberc, want string }{
+		"none may": {"apiVersion: kubectl.config.k8s.io/v1beta1\nkind: Preference\ncredentialPluginPolicy: DenyAll\n", "not allowed"},
+		"others may": {
+			"kind: Preference\napiVersion: kubectl.config.k8s.io/v1alpha1\n---\nkind: Preference\napiVersion: kubectl.config.k8s.io/v1beta1\ncredentialPluginPolicy: Allowlist\ncredentialPluginAllowlist:\n- command: /bin/other\n",
+			"is not permitted",
+		},
+		"what cannot be read allows nothing": {"credentialPluginPolicy: [\n", "cannot be read"},
+		"all may":                            {"kind: Preference\n", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServer(t, "stage-uid")
+			p := trusted(t, s, nil)
+			dir := t.TempDir()
+			plugin, kuberc := filepath.Join(dir, "plugin"), filepath.Join(dir, "kuberc")
+			answer := `{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{"token":"given"}}`
+			if err := errors.Join(os.WriteFile(plugin, []byte("#!/bin/sh\necho '"+answer+"'\n"), 0o700), os.WriteFile(kuberc, []byte(c.kuberc), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			p.Kubeconfig = kubeconfig(t, s, func(config *api.Config) {
+				config.AuthInfos["u"] = &api.AuthInfo{Exec: &api.ExecConfig{Command: plugin, APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
+			})
+			p.Getenv = env(map[string]string{"KUBERC": kuberc})
+			_, err := p.Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: "shop", Tier: trust.Watch})
+			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+				t.Errorf("%v, want %q", err, c.want)
+			}
+			if ran := slices.ContainsFunc(s.asked, func(a string) bool { return strings.HasSuffix(a, "Bearer given") }); ran != (c.want == "") {
+				t.Errorf("the server was asked %q", s.asked)
+			}
+		})
+	}
+}
+
+func TestTheFileIsAPeoplesFile(t *testing.T) {
+	t.Parallel()
+	entry := "- context: stage\n  server: https://stage\n  ca: sha256:ab\n  uid: u\n  namespaces: [shop]\n  tier: watch\n  expires: \"2027-01-31\"\n"
+	head := "apiVersion: reckon/v1\nkind: Trust\nclusters:\n"
+	more := trust.Cluster{Context: "it's: #2", Server: "https://two", CA: "sha256:cd", UID: "v", Namespaces: []string{"1", "on"}, Tier: trust.Template, Expires: "2027-02-28"}
+	for name, c := range map[string]struct {
+		text string
+		add  trust.Cluster
+		want string // in the error
+	}{
+		"a comment stays":               {"# ask Kim\n" + head + entry + "# the end\n", more, ""},
+		"no line break at the end":      {strings.TrimSpace(head + entry), more, ""},
+		"a new certificate authority":   {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u", CA: "sha256:cd"}, ":4 has this cluster with the certificate authority sha256:ab"},
+		"a list in one line":            {"apiVersion: reckon/v1\nkind: Trust\nclusters: []\n", more, "add this to it"},
+		"a field that there is not":     {head + strings.Replace(entry, "tier:", "teir:", 1), more, `did you mean "tier"?`},
+		"a tier that there is not":      {head + strings.Replace(entry, "watch", "wach", 1), more, `did you mean "watch"?`},
+		"a day that there is not":       {head + strings.Replace(entry, "01-31", "02-31", 1), more, "is no day"},
+		"something that is not trusted": {head + strings.Replace(entry, "  uid: u\n", "", 1), more, "uid is missing"},
+		"something else":                {"apiVersion: v1\nkind: Config\nclusters: []\n", more, "expected apiVersion: reckon/v1 and kind: Trust"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := filepath.Join(t.TempDir(), "trust.yaml")
+			if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			_, err := trust.Add(file, c.add)
+			text, _ := os.ReadFile(file)
+			if c.want != "" {
+				if err == nil || !strings.Contains(err.Error(), c.want) || string(text) != c.text {
+					t.Errorf("%v, want %q\n%s", err, c.want, text)
+				}
+				return
+			}
+			if err != nil || !strings.HasPrefix(string(text), strings.TrimSpace(c.text)) {
+				t.Errorf("%v\n%s", err, text)
+			}
+			_, err = trust.Add(file, c.add)
+			if again, _ := os.ReadFile(file); err != nil || strings.Count(string(again), "https://two") != 1 {
+				t.Errorf("added twice: %v\n%s", err, again)
+			}
+		})
+	}
+}
+
+func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
+	t.Parallel()
+	entry := func(namespaces string, tier trust.Tier, expires string) string {
+		return fmt.Sprintf("- context: \"stage\"\n  server: \"https://stage\"\n  ca: sha256:ab\n  uid: \"u\"\n"+
+			"  namespaces: [%s]\n  tier: %s\n  expires: %q\n", namespaces, tier, expires)
+	}
+	const head, old, renewed = "# reviewed by Kim\napiVersion: reckon/v1\nkind: Trust\nclusters:\n", "2027-01-31", "2027-03-31"
+	for name, c := range map[string]struct {
+		before     string
+		namespaces []string
+		tier       trust.Tier
+		after      string // empty if the edit must be refused
+		previous   trust.Tier
+	}{
+		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.Template, entry(`"shop"`, "template # for now", renewed), trust.Watch},
+		"lower": {entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Watch, entry(`"shop"`, trust.Watch, renewed), trust.Template},
+		"raise one of two": {
+			entry(`"shop", "cart"`, trust.Watch, old), []string{"shop"}, trust.Status,
+			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, renewed), trust.Watch,
+		},
+		"merge two": {
+			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, old), []string{"shop", "cart"}, trust.Watch,
+			entry(`"cart", "shop"`, trust.Watch, renewed), trust.Status,
+		},
+		"jobs are separate": {
+			entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Jobs,
+			entry(`"shop"`, trust.Template, old) + entry(`"shop"`, trust.Jobs, renewed), "",
+		},
+		"an alias would raise another namespace": {
+			entry(`"shop"`, "&tier watch", old) + entry(`"cart"`, "*tier", old), []string{"shop"}, trust.Template, "", "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := filepath.Join(t.TempDir(), "trust.yaml")
+			if err := os.WriteFile(file, []byte(head+c.before), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			previous, err := trust.Add(file, trust.Cluster{
+				Context: "stage", Server: "https://stage", CA: "sha256:ab", UID: "u", Namespaces: c.namespaces, Tier: c.tier, Expires: renewed,
+			})
+			text, _ := os.ReadFile(file)
+			if (err != nil) != (c.after == "") || string(text) != head+cmp.Or(c.after, c.before) || previous["shop"] != c.previous {
+				t.Errorf("error %v, previous tiers %v, file:\n%s", err, previous, text)
+			}
+		})
+	}
+}
+
+func TestEachNamespaceHasItsOwnTier(t *testing.T) {
+	t.Parallel()
+	p := trusted(t, newServer(t, "stage-uid"), nil)
+	c, err := p.Look(t.Context(), "stage")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Namespaces, c.Tier, c.Expires = []string{"cart"}, trust.Template, "2027-01-31"
+	if _, err := trust.Add(p.File, c); err != nil {
+		t.Fatal(err)
+	}
+	for namespace, allowed := range map[string]bool{"cart": true, "shop": false} {
+		access, err := p.Open(t.Context(), now, trust.Wish{Context: "stage", Namespace: namespace, Tier: trust.Template})
+		if (err == nil) != allowed || allowed && !slices.Equal(access.Namespaces, []string{"shop", "cart"}) {
+			t.Errorf("%s: access %+v, error %v", namespace, access, err)
+		}
+	}
+}
+
+func TestRBACIncludesBindingsAndAvoidsKubeSystem(t *testing.T) {
+	t.Parallel()
+	read := []string{"get", "list", "watch"}
+	rights := []trust.Right{
+		{Namespace: "shop", Resource: "replicasets.apps", Verbs: read},
+		{Namespace: "shop", Resource: "rollouts.argoproj.io", Verbs: read},
+		{Namespace: "shop", Resource: "analysisruns.argoproj.io", Verbs: read},
+		{Namespace: "shop", Resource: "rollouts.argoproj.io/status", Verbs: []string{"patch"}, Names: []string{"checkout"}},
+	}
+	user, err := trust.ParseSubject("user:https://issuer.example/#jane")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for file, subject := range map[string]*rbacv1.Subject{"roles.golden.yaml": nil, "roles-user.golden.yaml": &user} {
+		got, err := trust.RBAC(rights, subject)
+		if err != nil || strings.Contains(got, "namespace: kube-system") {
+			t.Errorf("%v\n%s", err, got)
+		}
+		golden.Check(t, file, []byte(got))
+	}
+}
+
+func FuzzParseSubject(f *testing.F) {
+	for _, seed := range []string{"user:jane", "Group:system:masters", "serviceaccount:ci:runner", "serviceaccount:ci", "user:", "jane"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		s, err := trust.ParseSubject(text)
+		if err == nil && (s.Name == "" || !strings.HasSuffix(text, ":"+s.Name) || (s.Kind == rbacv1.ServiceAccountKind) == (s.Namespace == "")) {
+			t.Errorf("%q: %+v", text, s)
+		}
+	})
+}

@@ -1,0 +1,86 @@
+package catalogue
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
+)
+
+// answer are squares of a row in which versions do the same.
+type answer lineUp
+
+// answers are a row's versions, those together that do the same: claims and guards that
+// tell any apart are given.
+func (l lineUp) answers(apart []string) []answer {
+	var out []answer
+	for _, s := range l {
+		i := slices.IndexFunc(out, func(a answer) bool { return a[0].likeIn(s, apart) })
+		if i < 0 {
+			i, out = len(out), append(out, nil)
+		}
+		out[i] = append(out[i], s)
+	}
+	return out
+}
+
+// likeIn says whether the same is known of both: what was predicted of the claims and
+// guards, what was not as predicted, and what is unsafe.
+func (s square) likeIn(other square, ids []string) bool {
+	return !slices.ContainsFunc(ids, func(id string) bool { return s.predicted(id) != other.predicted(id) }) &&
+		slices.Equal(s.differs(), other.differs()) && slices.Equal(s.unsafe(), other.unsafe()) && len(s.runs) > 0 == (len(other.runs) > 0)
+}
+
+// versions names them, or all that the row has.
+func (a answer) versions(component string, of int) string {
+	if len(a) == of && of > 1 {
+		return "all"
+	}
+	var out []string
+	for _, s := range a {
+		out = append(out, strings.Join(append([]string{s.cell.Versions[component]}, s.cell.Later[component]...), " → "))
+	}
+	return strings.Join(out, ", ")
+}
+
+// words are what the versions do: the claims that tell most, those that tell them from
+// others, and the guards that are above their limits.
+func (a answer) words(ids []string) string {
+	var out []string
+	s := a[0]
+	for _, id := range ids {
+		if text := s.predicted(id); text != "" && !slices.Contains(s.unsafe(), id) {
+			out = append(out, trackrecord.Escaped(id+" "+text)+s.otherwise(id))
+		}
+	}
+	for _, id := range s.unsafe() {
+		out = append(out, fmt.Sprintf("**%s %s**", id, number(a.worst(id))))
+	}
+	if len(s.runs) == 0 {
+		out = append(out, trackrecord.NotRun)
+	}
+	if ids := s.differs(); len(ids) > 0 {
+		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.Escaped(strings.Join(ids, ", "))))
+	}
+	return strings.Join(out, "; ")
+}
+
+// worst is the worst value of a guard in any of the versions.
+func (a answer) worst(id string) float64 {
+	var out float64
+	for _, s := range a {
+		v := s.told.Verdict
+		out = max(out, *s.worst(v.Guards[guardAt(v, id)]))
+	}
+	return out
+}
+
+// worst is what was seen of a guard, or is predicted where nothing was.
+func (s square) worst(g judge.GuardResult) *float64 {
+	if len(s.runs) == 0 {
+		return g.Expected
+	}
+	return g.Worst
+}

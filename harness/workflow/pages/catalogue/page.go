@@ -1,0 +1,308 @@
+package catalogue
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
+	"reckon.dev/reckon/scenarios"
+)
+
+const head = `# What %[1]s does, by version
+
+Look for the scenario, then for the cell, then for your version.
+
+- *all* versions do the same, or each has its line. The words are ids of claims, which [the scenario's page](../docs/scenarios.md) explains, and what was seen.
+- A guard in bold, such as **overload 20**, is the worst value where it is above the limit: an outcome that is unsafe.
+- A number such as #3941 leads to the public report that the cell shows.
+- Real controllers were recorded doing it, as predicted, unless a line says otherwise.
+
+Made of [%[2]s](%[2]s) and of the verdicts in [baselines](baselines/README.md) by ` + "`make track-record`" + `.
+
+`
+
+// titles are what people call components.
+var titles = map[string]string{scenario.ArgoRollouts: "Argo Rollouts", scenario.Kubernetes: "Kubernetes"}
+
+// page is the catalogue with all that is known of its cells.
+type page struct {
+	*Catalogue
+	lines  map[string]lineUp // by drill and row
+	issues []trackrecord.Issue
+}
+
+// Write writes the catalogue as Markdown, with links to the issues that cells show.
+// Recordings that are not as predicted and not explained are errors, and so are
+// explanations of what agrees.
+func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues []trackrecord.Issue) error {
+	p := page{c, map[string]lineUp{}, issues}
+	for _, t := range c.tables {
+		for _, r := range t.rows {
+			for _, version := range t.versions {
+				cell, ok := r.cells[version]
+				if !ok {
+					continue
+				}
+				s, err := squareOf(cell, recorded)
+				if err != nil {
+					return fmt.Errorf("%s of %s: %w", cell.Name, t.drill, err)
+				}
+				p.lines[key(t, r)] = append(p.lines[key(t, r)], s)
+			}
+		}
+	}
+	if err := errors.Join(p.explained(), p.told()); err != nil {
+		return err
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, head, titles[c.Component], path.Base(c.source))
+	p.summary(&b)
+	sections := p.sections()
+	p.index(&b, sections)
+	for _, s := range sections {
+		p.section(&b, s)
+	}
+	p.differences(&b)
+	p.coverage(&b)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func key(t table, r row) string { return t.drill + "/" + r.name }
+
+// told finds the claims of tells that no cell of their scenario makes.
+func (p page) told() error {
+	var errs []error
+	for name, ids := range p.Tells {
+		made := lineUp{}
+		for _, l := range p.lines {
+			if l[0].cell.Scenario == name {
+				made = append(made, l...)
+			}
+		}
+		all := made.ids(nil)
+		for _, id := range ids {
+			if !slices.Contains(all, id) {
+				errs = append(errs, fmt.Errorf("tells: %s makes no claim %q%s", name, id, suggest.Hint(id, all)))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// explained holds the explanations against what there is to explain.
+func (p page) explained() error {
+	var errs []error
+	explained := map[string]bool{}
+	for _, e := range p.Disagreements {
+		for _, cell := range e.Cells {
+			for _, id := range e.Of {
+				explained[e.Drill+"/"+cell+"/"+id] = true
+			}
+		}
+	}
+	for _, t := range p.tables {
+		for _, r := range t.rows {
+			for _, s := range p.lines[key(t, r)] {
+				for _, id := range s.differs() {
+					name := t.drill + "/" + s.cell.Name + "/" + id
+					if !explained[name] {
+						errs = append(errs, fmt.Errorf("%s of %s: %s was predicted as %q and observed as %q: disagreements has no explanation of it", s.cell.Name, t.drill, id, s.predicted(id), s.observed(id)))
+					}
+					delete(explained, name)
+				}
+			}
+		}
+	}
+	for _, e := range p.Disagreements {
+		for _, cell := range e.Cells {
+			for _, id := range e.Of {
+				if explained[e.Drill+"/"+cell+"/"+id] {
+					errs = append(errs, fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction", id, cell, e.Drill))
+				}
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// summary counts.
+func (p page) summary(b *strings.Builder) {
+	var rows, apart, cells, run, differ int
+	for _, l := range p.lines {
+		rows++
+		if p.differ(l) {
+			apart++
+		}
+		for _, s := range l {
+			cells++
+			if len(s.runs) > 0 {
+				run++
+			}
+			if len(s.differs()) > 0 {
+				differ++
+			}
+		}
+	}
+	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n", cells, rows, apart, run, run-differ, differ)
+}
+
+func (p page) differ(l lineUp) bool { return len(l.apart(p.Tells[l[0].cell.Scenario])) > 0 }
+
+// section is what is known of one scenario.
+type section struct {
+	scenario string
+	drills   []string
+	rows     []string // their names, without the scenario
+	lines    []lineUp
+}
+
+// sections are the scenarios in the order in which the drills have them.
+func (p page) sections() []section {
+	var out []section
+	for _, t := range p.tables {
+		for _, r := range t.rows {
+			i := slices.IndexFunc(out, func(s section) bool { return s.scenario == r.scenario })
+			if i < 0 {
+				i, out = len(out), append(out, section{scenario: r.scenario})
+			}
+			s := &out[i]
+			if !slices.Contains(s.drills, t.drill) {
+				s.drills = append(s.drills, t.drill)
+			}
+			s.rows, s.lines = append(s.rows, label(r.name)), append(s.lines, p.lines[key(t, r)])
+		}
+	}
+	return out
+}
+
+// label is what a cell's name has beside its scenario.
+func label(cell string) string {
+	_, rest, _ := strings.Cut(cell, "[")
+	return cmp.Or(trackrecord.Escaped(strings.TrimSuffix(rest, "]")), "defaults")
+}
+
+// index leads to the scenarios.
+func (p page) index(b *strings.Builder, sections []section) {
+	trackrecord.Row(b, "Scenario", "What it does", "Cells", "Versions differ in")
+	trackrecord.Rule(b, 4)
+	for _, s := range sections {
+		differ := 0
+		for _, l := range s.lines {
+			if p.differ(l) {
+				differ++
+			}
+		}
+		trackrecord.Row(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(), fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
+	}
+}
+
+func (s section) summary() string {
+	known, err := scenarios.Get(s.scenario)
+	if err != nil {
+		panic(err) // its cells were planned
+	}
+	return known.Summary()
+}
+
+// section writes what versions do in the cells of a scenario.
+func (p page) section(b *strings.Builder, s section) {
+	var recorded []string
+	for _, drill := range s.drills {
+		recorded = append(recorded, fmt.Sprintf("[%s](baselines/%s)", drill, drill))
+	}
+	fmt.Fprintf(b, "\n## %s\n\n%s Recordings: %s.\n\n", s.scenario, sentence(s.summary()), strings.Join(recorded, ", "))
+	trackrecord.Row(b, "Cell", "Versions", "What they do")
+	trackrecord.Rule(b, 3)
+	for i, name := range s.rows {
+		l, tells := s.lines[i], p.Tells[s.scenario]
+		apart := l.apart(tells)
+		name += p.shown(l)
+		for _, a := range l.answers(apart) {
+			trackrecord.Row(b, name, a.versions(p.Component, len(l)), a.words(union(tells, apart)))
+			name = "" // said once
+		}
+	}
+}
+
+// shown leads to the issues that a row shows.
+func (p page) shown(l lineUp) string {
+	var out strings.Builder
+	for _, issue := range p.issues {
+		if slices.ContainsFunc(l, func(s square) bool { return issue.Has(s.cell) }) {
+			out.WriteString(" " + issue.Link())
+		}
+	}
+	return out.String()
+}
+
+// union has what is in any of them, once.
+func union(a, b []string) []string {
+	return append(slices.Clone(a), slices.DeleteFunc(slices.Clone(b), func(id string) bool { return slices.Contains(a, id) })...)
+}
+
+// sentence makes one of a summary.
+func sentence(summary string) string {
+	text := strings.ToUpper(summary[:1]) + summary[1:]
+	if !strings.HasSuffix(text, "?") {
+		text += "."
+	}
+	return text
+}
+
+// differences writes the explanations.
+func (p page) differences(b *strings.Builder) {
+	b.WriteString("\n## Where they differ\n\n")
+	if len(p.Disagreements) == 0 {
+		b.WriteString("Nowhere: every committed recording is as predicted.\n")
+		return
+	}
+	trackrecord.Row(b, "Cells", "Of", "Why", "Source")
+	trackrecord.Rule(b, 4)
+	for _, e := range p.Disagreements {
+		trackrecord.Row(b, trackrecord.Escaped(strings.Join(e.Cells, "; ")+" of "+e.Drill), trackrecord.Escaped(strings.Join(e.Of, ", ")),
+			trackrecord.Escaped(e.Why), "`"+trackrecord.Escaped(e.Source)+"`")
+	}
+}
+
+// coverage writes which rows cover what, and what none does.
+func (p page) coverage(b *strings.Builder) {
+	if len(p.Situations) == 0 {
+		return
+	}
+	b.WriteString("\n## By situation\n\n")
+	trackrecord.Row(b, "Situation", "Cells", "Not covered")
+	trackrecord.Rule(b, 3)
+	for _, s := range p.Situations {
+		trackrecord.Row(b, trackrecord.Escaped(s.What), cmp.Or(by(s.Rows), "none"), trackrecord.Escaped(s.Lacks))
+	}
+}
+
+// by lists rows below their scenarios.
+func by(rows []string) string {
+	var out strings.Builder
+	last := ""
+	for _, name := range rows {
+		_, row, _ := strings.Cut(name, "/")
+		of, _, _ := strings.Cut(row, "[")
+		switch {
+		case of == last:
+			out.WriteString("; ")
+		case last != "":
+			out.WriteString(". ")
+		}
+		if of != last {
+			fmt.Fprintf(&out, "[%s](#%s): ", of, of)
+		}
+		last = of
+		out.WriteString(label(row))
+	}
+	return out.String()
+}

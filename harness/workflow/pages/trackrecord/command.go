@@ -1,0 +1,65 @@
+package trackrecord
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+)
+
+// Command runs one cell alone: its scenario with the cell's versions and with what of its
+// parameters is not at the defaults.
+func Command(c plan.Cell) (string, error) {
+	s, params, err := c.Load()
+	if err != nil {
+		return "", err
+	}
+	words := []string{"reckon", "run", drills.ScenarioPrefix + c.Scenario}
+	if c.Provider != cluster.Default {
+		words = append(words, "--provider", c.Provider)
+	}
+	chosen := scenario.Versioned(s, cluster.Offered(c.Provider))
+	for _, component := range slices.Sorted(maps.Keys(c.Versions)) {
+		if component == scenario.Kubernetes {
+			words = append(words, "--kubernetes", c.Versions[component])
+			continue
+		}
+		if !slices.Contains(chosen, component) {
+			continue // parameters say which version takes which one's place
+		}
+		words = append(words, "--version", component+"="+c.Versions[component])
+	}
+	for _, set := range scenario.Changed(s.Defaults(), params) {
+		if name, _, _ := strings.Cut(set, "="); !ofManifest(params, name) {
+			words = append(words, "--set", quote(set))
+		}
+	}
+	return strings.Join(words, " "), nil
+}
+
+// ofManifest says whether a parameter has its value from the Rollout's manifest, which the
+// command names.
+func ofManifest(params any, name string) bool {
+	holder, ok := params.(rolloutspec.Holder)
+	if !ok || holder.Source().Subject == nil {
+		return false
+	}
+	_, ok = holder.Source().Subject.Fields[name]
+	return ok
+}
+
+// quote makes one word of a text for a shell.
+func quote(text string) string {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("=.,:/%-_+", r)
+	}
+	if strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,104 @@
+package canaryautoscaled
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/hpa"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+)
+
+// stub is a caveat of every report.
+const stub = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
+
+// Series beside those of the Rollout and of the autoscaler.
+const (
+	Average = "average" // load of a pod as the autoscaler computed it
+	Excess  = "excess"  // replicas above those that the greater load needs
+)
+
+const excessSentence = "replicas above those that the greater of both loads needs; by default none"
+
+// Guards are those of a canary, and one of the autoscaler.
+func (s Scenario) Guards() map[string]string {
+	out := s.Base.Guards()
+	out[Excess] = excessSentence
+	return out
+}
+
+// ask adds what the autoscaler does to what the Rollout does.
+func (p *Params) ask(plan *runner.Plan, on runner.Setting, out *judge.Prediction) {
+	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(on.Versions))
+	k := autoscaling.Key{Rules: rules}
+	out.Model += ", autoscaler " + rules.Tag()
+	out.Notes = append(out.Notes, stub)
+	out.Definitions = append(out.Definitions, p.definitions()...)
+	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", runner.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
+	out.Claims = slices.Concat(out.Claims, early(plan), claims(plan, k))
+	// Pods of two versions beside each other are taken for a size.
+	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.needed()))
+	out.Guards = append(out.Guards, judge.Guard{
+		ID: Excess, Sentence: excessSentence, Basis: k.Basis(hpa.RuleStatusSize), Series: Excess, Limit: on.Guards[Excess], Expected: &worst, Window: plan.Drilled(),
+	})
+	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
+		{Series: runner.Wanted, Label: "spec.replicas"}, {Series: autoscaling.Desired, Label: "wanted by the autoscaler"},
+	}}}, out.Chart.Panels...)
+}
+
+func (p *Params) definitions() []series.Definition {
+	return append(autoscaling.Definitions(autoscaling.Counted),
+		autoscaling.Of(Average, "load of a pod as the autoscaler computed it", autoscaling.Reading(autoscaling.Carried)),
+		series.Definition{Name: Excess, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
+			Inputs: []string{runner.Wanted}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.needed())) },
+		}},
+	)
+}
+
+// needed is how many replicas the greater load needs.
+func (p *Params) needed() int {
+	load := (max(p.Load, p.NewLoad) + 99) / 100
+	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
+}
+
+// early is the greatest weight after the load has changed and before v1 has the pods that
+// it gets for that, if it lacks any.
+func early(p *runner.Plan) []judge.Claim {
+	legs := p.Legs()
+	legs = legs[slices.IndexFunc(legs, func(l rollouts.Leg) bool { return l.Title == stepLoad }):]
+	size := legs[0].Final().Size[runner.V1]
+	check := judge.Extremum{Of: runner.Weight, While: runner.Is(runner.Available(runner.V1), judge.Less, size), Window: series.Window{From: stepLoad}}
+	for _, leg := range legs {
+		if leg.Move().Version == runner.V1 || leg.Final().Available[runner.V1] >= size {
+			break
+		}
+		check.Window.To, check.Want = leg.Title, max(check.Want, float64(slices.Max(leg.WeightSequence())))
+	}
+	if check.Window.To == "" {
+		return nil
+	}
+	return []judge.Claim{p.Claim("early", fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
+		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
+}
+
+// claims are those about the autoscaler.
+func claims(p *runner.Plan, k autoscaling.Key) []judge.Claim {
+	desired, looks := p.In(p.Trace, p.Drilled(), runner.Wanted), autoscaling.Syncs(p.Quiet)
+	desired.Of = autoscaling.Desired
+	for _, stop := range p.Stops {
+		if commanded(stop) {
+			looks++
+		}
+	}
+	why := k.Basis(hpa.RuleStatusSize, hpa.RuleExternal, hpa.RuleTolerance, hpa.RuleHighest, hpa.RuleStabilized, hpa.RuleBounds)
+	return []judge.Claim{
+		{ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why, Check: desired},
+		k.Works(p.Drilled()),
+		k.Looks(looks, "it looks again and again, before each command and after the end", p.Drilled()),
+		k.Stays(runner.Wanted, p.Quiet, runner.During(runner.StepQuiet)),
+	}
+}

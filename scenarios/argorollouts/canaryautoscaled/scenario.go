@@ -1,0 +1,121 @@
+// Package canaryautoscaled is the scenario canary-autoscaled: a HorizontalPodAutoscaler
+// scales a Rollout in the middle of a canary update.
+package canaryautoscaled
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/hpa"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	canary.Params
+	MinReplicas int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
+	MaxReplicas int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
+	Load        int    `json:"load" min:"1" max:"20000" doc:"what all pods carry together before and while v2 comes, in percent of what the autoscaler wants one pod to carry"`
+	NewLoad     int    `json:"newLoad" min:"1" max:"20000" doc:"what they carry from some time on"`
+	When        string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
+}
+
+// Values of Params.When.
+const (
+	WhenScaling   = "scaling"
+	WhenPaused    = "paused"
+	WhenFinishing = "finishing"
+)
+
+// Scenario is canary-autoscaled.
+type Scenario struct{ canary.Base }
+
+func (Scenario) Name() string { return "canary-autoscaled" }
+
+func (Scenario) Summary() string {
+	return "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?"
+}
+
+// Defaults is a load of which each pod carries 95 %, before and after.
+func (Scenario) Defaults() any {
+	p := &Params{Params: canary.DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: WhenPaused}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(30), rolloutspec.Forever()}
+	return p
+}
+
+// Adapt fits what the pods carry to the replicas of a manifest: 95 % each, and then more
+// than half as much again. Its timed pauses are promoted.
+func (p *Params) Adapt(given func(param string) bool) (notes []string) {
+	if !given("steps") {
+		p.Steps, notes = p.Steps.Endless()
+	}
+	if !given("load") {
+		p.Load = 95 * p.Replicas
+	}
+	if !given("newLoad") {
+		p.NewLoad = p.Load * 8 / 5
+	}
+	if !given("maxReplicas") {
+		p.MaxReplicas = max(p.MaxReplicas, 2*p.Replicas)
+	}
+	return notes
+}
+
+// Plan refuses courses of which nobody can tell when the autoscaler looks.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	c := p.play(on.Rules)
+	c.RefuseIf(c.Machine.Status().Stable != runner.V2 || c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
+	plan := p.Planned(c.Course, func(plan *runner.Plan, out *judge.Prediction) { p.ask(plan, on, out) })
+	if d := expected(plan); d > hpa.Stabilization-time.Minute && plan.Refused == nil {
+		plan.Refused = scenario.Refuse("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), hpa.Stabilization)
+	}
+	return plan
+}
+
+// Check also refuses a size at which the autoscaler does not rest.
+func (p *Params) Check(on runner.Setting) error {
+	if _, timed := p.Steps.Endless(); timed != nil {
+		return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
+	}
+	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
+		return scenario.Refuse("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
+	}
+	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
+		return scenario.Refuse("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+	}
+	if n := p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas).Current; n != p.Replicas {
+		return scenario.Refuse("load", "at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests", p.Load, n, p.Replicas)
+	}
+	if p.Quiet.Std() < 2*autoscaling.SyncPeriod {
+		return scenario.Refuse("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaling.SyncPeriod)
+	}
+	return p.Params.Check(on)
+}
+
+// setUp is how long the autoscaler takes to learn of Rollouts and to come to rest. In runs
+// it was 20 s.
+const setUp = 20 * time.Second
+
+func (Scenario) Expected(params any) time.Duration {
+	return expected(params.(*Params).Plan(runner.SettingOf(scenario.Input{})))
+}
+
+// expected is the time of the plan, with half a period before each command and a whole one
+// for each answer of the autoscaler.
+func expected(plan *runner.Plan) time.Duration {
+	d := plan.Expected() + setUp
+	for _, stop := range plan.Stops {
+		switch {
+		case commanded(stop):
+			d += autoscaling.SyncPeriod / 2
+		case stop.Move.Act == rollouts.ActReplicas:
+			d += autoscaling.SyncPeriod
+		}
+	}
+	return d
+}

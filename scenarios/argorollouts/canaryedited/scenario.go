@@ -1,0 +1,83 @@
+// Package canaryedited is the scenario canary-steps-edited: while a canary is paused at a
+// step, somebody edits its steps or its replicas.
+package canaryedited
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	runner.Canary
+	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
+	NewSteps    rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
+	NewReplicas int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
+	ScaleBack   bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
+	Quiet       scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+}
+
+// Values of Params.Edit.
+const (
+	Steps    = "steps"
+	Replicas = "replicas"
+)
+
+// Scenario is canary-steps-edited.
+type Scenario struct{ runner.Base }
+
+func (Scenario) Name() string { return "canary-steps-edited" }
+
+func (Scenario) Summary() string {
+	return "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?"
+}
+
+func (Scenario) Defaults() any {
+	return &Params{
+		Canary: runner.DefaultCanary(), Edit: Steps, NewReplicas: 6,
+		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(100)},
+		Quiet:    scenario.Duration(10 * time.Second),
+	}
+}
+
+// Check refuses edits that change nothing or that the model does not know.
+func (p *Params) Check(on runner.Setting) error {
+	if err := p.Canary.Check(on); err != nil {
+		return err
+	}
+	switch {
+	case p.Edit == Steps && p.NewSteps.String() == p.Steps.String():
+		return scenario.Refuse("newSteps", "are the same as steps")
+	case p.Edit == Replicas && p.NewReplicas == p.Replicas:
+		return scenario.Refuse("newReplicas", "are as many as replicas")
+	case p.Edit == Replicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
+		return scenario.Refuse("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
+	case p.Edit == Replicas && p.DynamicStableScale:
+		return scenario.Refuse("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", Replicas)
+	case p.ScaleBack && p.Edit != Replicas:
+		return scenario.Refuse("scaleBack", "goes with edit: %s only", Replicas)
+	case p.Edit == Steps && len(p.NewSteps) > 0:
+		return runner.CheckSteps("newSteps", p.NewSteps)
+	}
+	return nil
+}
+
+// Plan is the moves of the edit.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	edit, steps, back := p.scaled(p.NewReplicas), p.Steps, runner.List{}
+	if p.Edit == Steps {
+		edit, steps = runner.List{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
+	} else if p.ScaleBack {
+		back = p.scaled(p.Replicas)
+	}
+	return runner.Listed(on, p.Spec(), p.Quiet, nil, p.ToPause(runner.V2), edit, runner.Promotions(steps), p.Gone(), back)
+}
+
+// scaled changes spec.replicas and then lets as many pods of both versions be ready.
+func (p *Params) scaled(replicas int) runner.List {
+	return runner.List{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
+}

@@ -1,0 +1,100 @@
+// Package canaryprogress is the scenario canary-progress: not all pods of an update become
+// ready. When does it go on all the same, when is it given up, and who is told?
+package canaryprogress
+
+import (
+	"fmt"
+	"time"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	canary.Params
+	Deadline      int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
+	DeadlineAbort bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
+	Ready         int    `json:"ready" min:"0" max:"200" doc:"pods of v2 that become ready; the others do so after everything else"`
+	Threshold     string `json:"threshold" enum:"none,pods,percent" doc:"the unit of replicaProgressThreshold, which v1.9 and later know; none leaves it unset"`
+	Enough        int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
+}
+
+// Values of Params.Threshold.
+const (
+	ThresholdNone    = "none"
+	ThresholdPods    = "pods"
+	ThresholdPercent = "percent"
+)
+
+// abortDelay is abortScaleDownDelaySeconds of the Rollout.
+const abortDelay = 5
+
+// Scenario is canary-progress.
+type Scenario struct{ canary.Base }
+
+func (Scenario) Name() string { return "canary-progress" }
+
+func (Scenario) Summary() string {
+	return "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline"
+}
+
+func (Scenario) Defaults() any {
+	return &Params{Params: canary.DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
+}
+
+const legDeadline = "progress deadline"
+
+// Plan refuses a number of ready pods that the update never has.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	spec := p.Model(abortDelay)
+	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.Deadline, p.DeadlineAbort
+	if p.Threshold != ThresholdNone {
+		spec.Threshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.Threshold), Value: p.Enough}
+	}
+	c := canary.NewCourse(on.Rules, spec)
+	c.RefuseIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
+	c.RefuseIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
+	c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
+	c.RefuseIf(p.Ready > c.Set(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step", p.Ready, c.Set(runner.V2).Size)
+	if p.Ready > 0 {
+		c.Ramp("some pods of v2 become ready", runner.V2, p.Ready)
+	}
+	if c.Machine.Status().Paused {
+		c.Turn("promote past the pause", rollouts.Do(rollouts.ActPromote))
+	}
+	if seconds, ok := c.Machine.NextTimeout(); ok {
+		c.Turn(legDeadline, rollouts.Elapse(seconds))
+	}
+	if c.Machine.Status().Abort {
+		c.Wait("abort delay")
+	} else {
+		c.Ramp("the others become ready", runner.V2, 0)
+	}
+	return p.Planned(c, func(p *runner.Plan, out *judge.Prediction) {
+		out.Claims = append(out.Claims, p.Told("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadline(p))
+	})
+}
+
+// late is how much later than the deadline the controller may look: it asks to be woken a
+// second after it, and the retry limiter may add to that.
+const late = 10 * time.Second
+
+// deadline claims when it is seen, or that it never is.
+func deadline(p *runner.Plan) judge.Claim {
+	rules := []rollouts.Rule{rollouts.RuleTimedOut, rollouts.RuleProgressing, rollouts.RulePhase}
+	degraded := judge.Cond{Series: runner.Phase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}
+	leg, ok := p.Leg(legDeadline)
+	if !ok || leg.Final().Phase != rollouts.PhaseDegraded {
+		degraded.Op = judge.NotEqual
+		return p.Claim("never-degraded", "the phase is never Degraded", judge.Always{Cond: degraded, Window: p.Drilled()}, rules...)
+	}
+	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
+	return p.Claim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
+		From: runner.Is(runner.Available(runner.V2), judge.GreaterEqual, leg.Start.Available[runner.V2]), To: degraded,
+		Min: wait - time.Second, Max: wait + late, Window: series.Window{From: canary.LegUpdate, To: legDeadline},
+	}, rules...)
+}

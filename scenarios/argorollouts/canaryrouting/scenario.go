@@ -1,0 +1,128 @@
+// Package canaryrouting is the scenario canary-routing: what else than one listed route
+// the weights of a canary have to do with.
+package canaryrouting
+
+import (
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	runner.Canary
+	Routes          string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
+	VirtualServices int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
+	Header          string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
+	Course          string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
+	Weight          int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
+	Quiet           scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+}
+
+// Values of Params.Course.
+const (
+	Promoted   = "promoted"
+	Third      = "third"
+	Edited     = "edited"
+	CanaryLost = "canary-lost"
+	Degraded   = "degraded"
+)
+
+// Values of Params.Header.
+const (
+	None    = "none"
+	First   = "first"
+	Scaled  = "scaled"
+	Removed = "removed"
+)
+
+// Omitted is a value of Params.Routes.
+const Omitted = "omitted"
+
+// Scenario is canary-routing.
+type Scenario struct{ runner.Base }
+
+func (Scenario) Name() string { return "canary-routing" }
+
+func (Scenario) Summary() string {
+	return "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?"
+}
+
+func (Scenario) Defaults() any {
+	c := runner.DefaultCanary()
+	c.Replicas = 4
+	return &Params{Canary: c, Routes: "listed", VirtualServices: 1, Header: None, Course: Promoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
+}
+
+// Check refuses what the script's objects do not show, and edits that change nothing.
+func (p *Params) Check(on runner.Setting) error {
+	if err := p.Canary.Check(on); err != nil {
+		return err
+	}
+	switch {
+	case p.Routing != string(rollouts.RoutingServices):
+		return scenario.Refuse("routing", "this scenario knows %s only", rollouts.RoutingServices)
+	case p.DynamicStableScale:
+		return scenario.Refuse("dynamicStableScale", "this scenario is about routes")
+	case p.Routes == Omitted && p.VirtualServices > 1:
+		return scenario.Refuse("virtualServices", "go with routes: listed only")
+	case p.Course == Edited && p.Header != None:
+		return scenario.Refuse("header", "goes with other courses than %s", Edited)
+	case p.Course == Edited && (p.Routes == Omitted || p.Weight == *p.Steps[0].SetWeight):
+		return scenario.Refuse("weight", "course %s needs a listed route and another weight than the first step's", Edited)
+	}
+	return nil
+}
+
+// steps are those of the Rollout, with a promotion for each of their pauses. A setCanaryScale
+// holds until the next, so one for the first weight follows that of one pod, and then one that
+// lets it go.
+func (p *Params) steps() ([]rollouts.Step, runner.List) {
+	given, promotions, header := p.Steps.Model(), runner.Promotions(p.Steps), rollouts.Step{Header: rollouts.HeaderSet}
+	before := []rollouts.Step{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
+	switch p.Header {
+	case None:
+		return given, promotions
+	case First:
+		return slices.Insert(given, 0, header), promotions
+	case Removed:
+		before = append(before, rollouts.Step{Header: rollouts.HeaderRemoved})
+	}
+	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
+	return append(before, given[1:]...), append(promotions, rollouts.Do(rollouts.ActPromote))
+}
+
+// Plan is the moves of the course.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	var drill, promotions runner.List
+	spec := p.Spec()
+	spec.Steps, promotions = p.steps()
+	spec.RoutesOmitted, spec.SecondService = p.Routes == Omitted, p.VirtualServices > 1
+	switch p.Course {
+	case Promoted:
+		drill = p.toPause(runner.V2)
+	case Third:
+		drill = slices.Concat(p.toPause(runner.V2), p.toPause(runner.V3))
+	case Edited:
+		drill = append(p.toPause(runner.V2), rollouts.Move{Act: rollouts.ActWeight, Count: p.Weight})
+	case CanaryLost:
+		drill = append(p.toPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
+	case Degraded:
+		drill = slices.Concat(runner.List{rollouts.Ready(runner.V1, p.Replicas-1)}, p.toPause(runner.V2), runner.List{rollouts.Ready(runner.V1, p.Replicas)})
+	}
+	return runner.Listed(on, spec, p.Quiet, nil, drill, promotions, p.Gone())
+}
+
+// toPause deploys a version, lets its first pods become ready one by one, and those that
+// come later as they come.
+func (p *Params) toPause(version string) runner.List {
+	first := p.First(p.Steps)
+	if p.Header == Scaled || p.Header == Removed {
+		first = 1
+	}
+	out := append(runner.List{rollouts.Deploy(version)}, runner.OneByOne(version, 0, first)...)
+	return append(out, rollouts.Ready(version, p.Replicas))
+}

@@ -1,0 +1,53 @@
+// Package canarysizes is the scenario canary-sizes: an update walks its steps to the end,
+// and at each the two ReplicaSets have the sizes that weight, setCanaryScale,
+// minPodsPerReplicaSet, maxSurge and maxUnavailable give them.
+package canarysizes
+
+import (
+	"fmt"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	canary.Params
+	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"pods above the replicas that the basic canary may have; -1 leaves it unset, that is 25 %"`
+	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
+}
+
+// Scenario is canary-sizes.
+type Scenario struct{ canary.Base }
+
+func (Scenario) Name() string { return "canary-sizes" }
+
+func (Scenario) Summary() string {
+	return "how many pods each version has at each step of a canary update, with and without traffic routing"
+}
+
+func (Scenario) Defaults() any {
+	p := &Params{Params: canary.DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
+	p.MinPodsPerReplicaSet = 2
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.Forever(), rolloutspec.SetWeight(50), rolloutspec.Forever()}
+	return p
+}
+
+// Plan walks the steps: each pause without end is promoted once its pods are there.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	spec := p.Model(-1)
+	spec.MaxSurge, spec.MaxUnavailable = runner.Set(p.MaxSurge), runner.Set(p.MaxUnavailable)
+	c := canary.NewCourse(on.Rules, spec)
+	c.RefuseIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable", "is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
+	c.Update()
+	for range p.Steps {
+		if s := c.Machine.Status(); s.Paused && s.Index < len(p.Steps) {
+			c.Turn(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
+			c.Ramp(fmt.Sprintf("v2 becomes ready after step %d", s.Index+1), runner.V2, 0)
+		}
+	}
+	c.RefuseIf(c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to rest", p.Steps, p.Replicas)
+	return p.Planned(c, nil)
+}

@@ -1,0 +1,124 @@
+package infer
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// command finds the command between two states of a Rollout. One writes its own fields of
+// the status and nothing else; the controller, which writes them too, says more in the same write.
+func command(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.Move, path []string, ok bool) {
+	a, b := was.Status.DeepCopy(), next.Status.DeepCopy()
+	word := ""
+	switch {
+	case !a.Abort && b.Abort:
+		word, a.Abort, path = rollout.Abort, true, []string{"status", "abort"}
+	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`): // the controller takes the field away
+		word, a.Abort, path = rollout.Retry, false, []string{"status", "abort"}
+	case !a.PromoteFull && b.PromoteFull:
+		word, a.PromoteFull, path = rollout.PromoteFull, true, []string{"status", "promoteFull"}
+	case len(a.PauseConditions) > 0 && len(b.PauseConditions) == 0:
+		word, a.PauseConditions = rollout.Promote, nil
+	case a.CurrentStepIndex != nil && b.CurrentStepIndex != nil && *b.CurrentStepIndex > *a.CurrentStepIndex:
+		path = []string{"status", "currentStepIndex"}
+		word = skipped(was, *b.CurrentStepIndex, others(body, path...))
+		a.CurrentStepIndex = b.CurrentStepIndex
+	}
+	if len(b.PauseConditions) == 0 {
+		b.PauseConditions = a.PauseConditions // nil and none are the same
+	}
+	return rollout.Move{Word: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
+}
+
+// skipped is the command that moved the index. The controller does so too, by one step
+// that is done and is no pause.
+func skipped(was *v1alpha1.Rollout, to int32, others bool) string {
+	index, paused := *was.Status.CurrentStepIndex, len(was.Status.PauseConditions) > 0
+	switch {
+	case to > index+1:
+		return rollout.SkipAll
+	case paused:
+		return rollout.SkipStep
+	case others:
+		return rollout.Promote
+	}
+	return ""
+}
+
+func compact(body json.RawMessage) string { return strings.ReplaceAll(string(body), " ", "") }
+
+// managed is an entry of metadata.managedFields.
+type managed struct {
+	Manager string         `json:"manager"`
+	Time    string         `json:"time"`
+	Fields  map[string]any `json:"fieldsV1"`
+}
+
+// others says whether somebody else than the controller wrote a field last.
+func others(body json.RawMessage, path ...string) bool {
+	who := writerOf(body, path...)
+	return who != "" && who != controllerOf(body)
+}
+
+// controllerOf is the name under which the controller writes.
+func controllerOf(body json.RawMessage) string {
+	return writerOf(body, "status", "observedGeneration")
+}
+
+// writerOf is who wrote a field last, "" where managedFields do not say.
+func writerOf(body json.RawMessage, path ...string) string {
+	if len(path) == 0 {
+		return ""
+	}
+	return latestOwner(managedBy(body), path)
+}
+
+// changedBy returns the manager that changed a field below path between two states of an object,
+// or "" if managedFields do not show it. A write that only removes fields neither adds nor renews
+// an entry, so an entry that was there before is no evidence of who made the change.
+func changedBy(before, after json.RawMessage, path ...string) string {
+	old := managedBy(before)
+	return latestOwner(slices.DeleteFunc(managedBy(after), func(e managed) bool {
+		return slices.ContainsFunc(old, func(o managed) bool { return o.Manager == e.Manager && o.Time == e.Time && o.has(path...) })
+	}), path)
+}
+
+// latestOwner returns the manager of the newest entry that owns path, or "" if none does.
+func latestOwner(entries []managed, path []string) string {
+	slices.SortStableFunc(entries, func(a, b managed) int { return strings.Compare(b.Time, a.Time) })
+	for _, e := range entries {
+		if e.has(path...) {
+			return e.Manager
+		}
+	}
+	return ""
+}
+
+func managedBy(body json.RawMessage) []managed {
+	var v struct {
+		Metadata struct {
+			ManagedFields []managed `json:"managedFields"`
+		} `json:"metadata"`
+	}
+	_ = json.Unmarshal(body, &v) // what is no object was written by nobody
+	return v.Metadata.ManagedFields
+}
+
+// has says whether the entry has a field, as fieldsV1 call it: "f:" and its name.
+func (e managed) has(path ...string) bool {
+	at := e.Fields
+	for _, name := range path {
+		below, ok := at["f:"+name].(map[string]any)
+		if !ok {
+			return false
+		}
+		at = below
+	}
+	return true
+}

@@ -1,0 +1,118 @@
+package infer_test
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// retold judges the recording of a run as if somebody else had done all of it, on a
+// cluster that nobody scripts.
+func retold(t testing.TB, dir string) (*infer.Story, report.Run, error) {
+	t.Helper()
+	tape := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).File(engine.RecordingFile)) }
+	h, err := engine.ReadHeader(engine.RunDir(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	story, err := infer.Read(tape, h.Base, "drill", "drill", h.ModelVersions()["argo-rollouts"])
+	if err != nil {
+		return nil, report.Run{}, err
+	}
+	to := engine.RunDir(t.TempDir())
+	f, err := os.Create(to.File(engine.RecordingFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	h.Scenario, h.Guards, h.Gate = "rollout", nil, map[string]string{"claims": "fail", "guards": "report"}
+	h.Cluster = recording.Cluster{Provider: cluster.Existing.Name, Offers: []string{string(cluster.Observed)}}
+	if h.Params, err = json.Marshal(story.Params); err != nil {
+		t.Fatal(err)
+	}
+	w, err := recording.NewWriter(f, h)
+	if err == nil {
+		err = story.Write(tape, "drill", "drill", w)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	run, err := engine.Judge(to, engine.Prediction)
+	return story, run, err
+}
+
+// did are the moves of some cells, from their scripts.
+var did = map[string]string{
+	"canary-abort-abort": "update, abort",
+	"canary-abort-issue-3774-abort-and-retry-and-abort":             "update, abort, until 0, retry, abort",
+	"canary-promote-paused-command-skip-step":                       "update, skip step",
+	"canary-promote-paused-command-skip-all":                        "update, skip all steps",
+	"canary-promote-issue-1681-dynamic-while-it-scales":             "update, promote, until 20, promote full",
+	"canary-steps-edited-replicas-newReplicas-16":                   "update, scale 16, promote",
+	"canary-steps-edited-a-smaller-weight-routing-services":         "update, edit steps to [20, pause forever, 100], promote",
+	"canary-superseded-the-first-after-the-third-rollbackWindow-1":  "update, update, promote, roll back to 1, promote",
+	"canary-superseded-the-second-after-the-third-rollbackWindow-3": "update, update, promote, roll back",
+	"blue-green-rolled-back-early":                                  "update, promote, until 100, roll back",
+	"canary-autoscaled-at-a-pause":                                  "update, scale 16, until 20, promote, promote",
+}
+
+func script(s rollout.Script) string {
+	var out []string
+	for _, m := range s {
+		out = append(out, m.String())
+	}
+	return strings.Join(out, ", ")
+}
+
+// release is that of the controller in a cell's directory, and the repetition.
+var release = regexp.MustCompile(`-argo-rollouts-v[0-9.]+|-[0-9]$`)
+
+// beyond are recordings that cannot be told, with the reason.
+var beyond = map[string]string{
+	"canary-promote-aborted-argo-rollouts-":              "without managedFields a skipped step looks like one that is done",
+	"canary-routing-two-VirtualServices-and-an-edit-":    "without managedFields nobody can tell who wrote the weight",
+	"canary-routing-4055-with-a-managed-route-argo-roll": "the model does not know which route has the weight",
+}
+
+// TestWhatAScriptDidIsReadOffItsObjects: recordings of scripts whose moves are known. None
+// of them deviates from the model, so no claim may break.
+func TestWhatAScriptDidIsReadOffItsObjects(t *testing.T) {
+	t.Parallel()
+	all, err := filepath.Glob("../../../results/baselines/rollouts-catalogue-*/*")
+	if err != nil || len(all) == 0 {
+		t.Fatal(err)
+	}
+	for _, dir := range enginetest.Sample(all) {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			t.Parallel()
+			for name, why := range beyond {
+				if strings.HasPrefix(filepath.Base(dir), name) {
+					t.Skip(why)
+				}
+			}
+			story, run, err := retold(t, dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if want, got := did[release.ReplaceAllString(filepath.Base(dir), "")], script(story.Params.Script); want != "" && got != want {
+				t.Errorf("somebody did %q, and what is told is %q", want, got)
+			}
+			if run.Verdict.Outcome != judge.Pass || len(run.Verdict.Claims) < 5 {
+				t.Errorf("%s, %d claims: %s", run.Verdict.Outcome, len(run.Verdict.Claims), strings.Join(run.Verdict.Reasons, "\n"))
+			}
+		})
+	}
+}

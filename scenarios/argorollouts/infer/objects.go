@@ -1,0 +1,178 @@
+// Package infer reads off the states of a Rollout's objects what was done to it: moves of
+// the scenario rollout, as if they had been its script.
+package infer
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// objects are the last states of a Rollout and of what belongs to it. States themselves
+// are never changed, so that a copy is a moment that stays.
+type objects struct {
+	rollout *v1alpha1.Rollout
+	// body is the Rollout as it was recorded, rv its version.
+	body json.RawMessage
+	rv   uint64
+	// sets are its ReplicaSets by name, routes what its traffic goes by, by resource and name.
+	sets   map[string]*appsv1.ReplicaSet
+	routes map[string]*series.View
+	// workloads are Deployments by name: a Rollout may refer to one for its template.
+	workloads map[string]json.RawMessage
+}
+
+func noObjects() objects {
+	return objects{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.View{}, workloads: map[string]json.RawMessage{}}
+}
+
+func (o objects) copy() objects {
+	o.sets, o.routes, o.workloads = maps.Clone(o.sets), maps.Clone(o.routes), maps.Clone(o.workloads)
+	return o
+}
+
+const workloads = "deployments.apps"
+
+// routing are the resources that traffic goes by.
+var routing = []string{runner.Services, runner.VirtualServices, runner.DestinationRules}
+
+// put takes in a state of an object other than the Rollout itself.
+func (o *objects) put(x recording.Object) error {
+	gone := x.Change == recording.Deleted
+	switch {
+	case x.Resource == runner.ReplicaSets && gone:
+		delete(o.sets, x.Name)
+	case x.Resource == runner.ReplicaSets:
+		set := &appsv1.ReplicaSet{}
+		if err := json.Unmarshal(x.Body, set); err != nil {
+			return fmt.Errorf("ReplicaSet %s: %w", x.Name, err)
+		}
+		o.sets[x.Name] = set
+	case x.Resource == workloads:
+		o.workloads[x.Name] = x.Body
+	case slices.Contains(routing, x.Resource) && gone:
+		delete(o.routes, x.Resource+"/"+x.Name)
+	case slices.Contains(routing, x.Resource):
+		v := &series.View{}
+		if err := json.Unmarshal(x.Body, v); err != nil {
+			return fmt.Errorf("%s %s: %w", x.Resource, x.Name, err)
+		}
+		o.routes[x.Resource+"/"+x.Name] = v
+	}
+	return nil
+}
+
+// each gives the objects of a resource that traffic goes by.
+func (o objects) each(resource string, yield func(*series.View)) {
+	for _, key := range slices.Sorted(maps.Keys(o.routes)) {
+		if name := o.routes[key].Metadata.Name; key == resource+"/"+name {
+			yield(o.routes[key])
+		}
+	}
+}
+
+func hashOf(set *appsv1.ReplicaSet) string { return set.Labels[v1alpha1.DefaultRolloutUniqueLabelKey] }
+
+// byAge are the ReplicaSets, the oldest first.
+func (o objects) byAge() []*appsv1.ReplicaSet {
+	return slices.SortedFunc(maps.Values(o.sets), func(a, b *appsv1.ReplicaSet) int {
+		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(revisionOf(a), revisionOf(b)), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// sizeOf is spec.replicas, which the API server sets to 1 where nobody does.
+func sizeOf(set *appsv1.ReplicaSet) int32 {
+	if set.Spec.Replicas == nil {
+		return 1
+	}
+	return *set.Spec.Replicas
+}
+
+func revisionOf(set *appsv1.ReplicaSet) int { return numberIn(set, runner.RevisionAnnotation, 0) }
+
+func numberIn(set *appsv1.ReplicaSet, annotation string, otherwise int) int {
+	n, err := strconv.Atoi(set.Annotations[annotation])
+	if err != nil {
+		return otherwise
+	}
+	return n
+}
+
+// desiredAnnotation is utils/annotations/annotations.go, DesiredReplicasAnnotation (v1.8.2).
+const desiredAnnotation = "rollout.argoproj.io/desired-replicas"
+
+// scale has the moments of a world in seconds since the first ReplicaSet was made.
+type scale struct{ zero time.Time }
+
+func (s scale) at(t time.Time) int { return int(t.Sub(s.zero) / time.Second) }
+
+// world is what the model finds at a moment. Version names that of a hash.
+func (o objects) world(now time.Time, plan *runner.Plan, version func(hash string) string) rollouts.World {
+	status := o.rollout.Status
+	all := o.byAge()
+	s := scale{now}
+	if len(all) > 0 {
+		s.zero = all[0].CreationTimestamp.Time
+	}
+	w := rollouts.World{State: rollouts.State{Now: s.at(now), Template: version(status.CurrentPodHash), Status: o.status(s, version)}}
+	for _, set := range all {
+		rs := rollouts.ReplicaSet{
+			Version: version(hashOf(set)), BornAt: s.at(set.CreationTimestamp.Time), Revision: revisionOf(set), Size: int(sizeOf(set)), Created: int(set.Status.Replicas),
+			Available: int(set.Status.AvailableReplicas), Experiment: set.Annotations[v1alpha1.ExperimentNameAnnotationKey] != "",
+		}
+		if end, err := time.Parse(time.RFC3339, set.Annotations[v1alpha1.DefaultReplicaSetScaleDownDeadlineAnnotationKey]); err == nil {
+			rs.Deadline = new(s.at(end))
+		}
+		if n := numberIn(set, desiredAnnotation, -1); n >= 0 {
+			rs.Desired = &n
+		}
+		w.Sets = append(w.Sets, rs)
+	}
+	plan.Route(&w, o.each, version)
+	return w
+}
+
+func (o objects) status(s scale, version func(string) string) rollouts.Status {
+	in := o.rollout.Status
+	out := rollouts.Status{
+		Stable: version(in.StableRS), Current: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull, ControllerPause: in.ControllerPause,
+		Paused: len(in.PauseConditions) > 0, Active: version(in.BlueGreen.ActiveSelector), Preview: version(in.BlueGreen.PreviewSelector),
+		CheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
+		Counts:     rollouts.Counts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
+	}
+	if in.CurrentStepIndex != nil {
+		out.Index = int(*in.CurrentStepIndex)
+	}
+	if out.Paused {
+		out.PausedAt = s.at(in.PauseConditions[0].StartTime.Time)
+	}
+	if weights := in.Canary.Weights; weights != nil {
+		out.HasWeights = true
+		out.Weights = rollouts.Weights{
+			Canary: int(weights.Canary.Weight), Stable: int(weights.Stable.Weight),
+			CanaryVersion: version(weights.Canary.PodTemplateHash), StableVersion: version(weights.Stable.PodTemplateHash),
+		}
+	}
+	for _, c := range in.Conditions {
+		switch c.Type {
+		case v1alpha1.RolloutProgressing:
+			out.Progress = rollouts.Progress{Reason: c.Reason, At: s.at(c.LastUpdateTime.Time)}
+		case v1alpha1.RolloutHealthy:
+			out.Healthy = string(c.Status) == string(metav1.ConditionTrue)
+		}
+	}
+	return out
+}

@@ -1,0 +1,104 @@
+package infer_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/scenarios/argorollouts/infer"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// change is what one writer makes of an object: fields by their path, and who has them then.
+type change struct {
+	resource, name string
+	set            map[string]any
+	by             string
+}
+
+// live gives states of a Rollout with three steps, and of its VirtualService, as changes
+// make them.
+func live(t *testing.T, changes ...change) *infer.Reader {
+	t.Helper()
+	const ro = `{"metadata":{"name":"checkout","namespace":"shop","generation":2},"spec":{"replicas":4,"template":{},"strategy":{"canary":{
+		"steps":[{"setWeight":20},{"setWeight":60},{"pause":{}}]}}},
+		"status":{"stableRS":"a","currentPodHash":"b","currentStepIndex":0,"observedGeneration":"2"}}`
+	const vs = `{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[{"weight":80},{"weight":20}]}]}}`
+	states, owners := map[string]map[string]any{}, map[string]map[string]string{}
+	for resource, text := range map[string]string{runner.Rollouts: ro, runner.VirtualServices: vs} {
+		v := map[string]any{}
+		if err := json.Unmarshal([]byte(text), &v); err != nil {
+			t.Fatal(err)
+		}
+		states[resource], owners[resource] = v, map[string]string{"status.observedGeneration": "rollouts-controller", "status.currentStepIndex": "rollouts-controller"}
+	}
+	r := infer.NewReader("shop", "checkout")
+	see := func(i int, resource string, how recording.Change) {
+		var managed []any
+		for path, who := range owners[resource] {
+			at := map[string]any{}
+			fields := at
+			for part := range strings.SplitSeq(path, ".") {
+				next := map[string]any{}
+				at["f:"+part], at = next, next
+			}
+			managed = append(managed, map[string]any{"manager": who, "fieldsV1": fields, "time": "2026-01-01T00:00:00Z"})
+		}
+		states[resource]["metadata"].(map[string]any)["managedFields"] = managed
+		body, err := json.Marshal(states[resource])
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := recording.Object{Resource: resource, Namespace: "shop", Name: "checkout", Change: how, RV: uint64(i), Body: body}
+		if err := r.See(time.Duration(i)*time.Second, o); err != nil {
+			t.Fatal(err)
+		}
+	}
+	see(1, runner.VirtualServices, recording.Listed)
+	see(2, runner.Rollouts, recording.Listed)
+	for i, c := range changes {
+		for path, value := range c.set {
+			at, parts := states[c.resource], strings.Split(path, ".")
+			for _, part := range parts[:len(parts)-1] {
+				at = at[part].(map[string]any)
+			}
+			at[parts[len(parts)-1]] = value
+			owners[c.resource][path] = c.by
+		}
+		see(3+i, c.resource, recording.Modified)
+	}
+	return r
+}
+
+func TestManagedFieldsTellWhoMovedTheIndex(t *testing.T) {
+	t.Parallel()
+	index := func(by string) change {
+		return change{runner.Rollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
+	}
+	for by, want := range map[string]string{"rollouts-controller": "", "kubectl-argo-rollouts": "promote by kubectl-argo-rollouts"} {
+		var got []string
+		for _, a := range live(t, index(by)).Acts() {
+			got = append(got, fmt.Sprintf("%s by %s", a.Move, a.By))
+		}
+		if text := strings.Join(got, ", "); text != want {
+			t.Errorf("the index was written by %s, and what is told is %q, expected %q", by, text, want)
+		}
+	}
+}
+
+func TestAWeightThatSomebodyElseWritesEndsTheStory(t *testing.T) {
+	t.Parallel()
+	scale := change{runner.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
+	weight := func(by string) change {
+		return change{runner.VirtualServices, "checkout", map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
+	}
+	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {
+		r := live(t, scale, weight(by))
+		if got := r.Cut(); (got != "") != want || want && !strings.Contains(got, by) {
+			t.Errorf("%s wrote the weight, and the story's end is %q", by, got)
+		}
+	}
+}

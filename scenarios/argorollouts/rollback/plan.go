@@ -1,0 +1,73 @@
+package rollback
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Plan is the rollback that nobody interferes with.
+func (p *Params) Plan(on runner.Setting) *runner.Plan { return p.With(on, rollouts.RollbackOptions{}) }
+
+// With is the rollback with a way out. Pauses without an end are promoted, as an operator would.
+func (p *Params) With(on runner.Setting, opts rollouts.RollbackOptions) *runner.Plan {
+	opts.OldStillUp, opts.PromotePauses = p.OldReplicaSet == OldRunning, true
+	plan := runner.NewPlan(rollouts.RollbackWindow(on.Rules, p.spec(), opts), p.Quiet)
+	plan.Ramp, plan.Guards = p.Ramp.Std(), guards
+	if plan.Invalid != "" {
+		plan.Refused = scenario.Refuse("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.Invalid)
+	}
+	// Real pods that start together become ready one by one, as the script makes simulated ones.
+	plan.App = driver.App{ReadyEvery: plan.Ramp, ReadySlots: max(p.Replicas, 1), Concurrency: p.Concurrency, Work: p.Work.Std(), HashLabel: v1alpha1.DefaultRolloutUniqueLabelKey}
+	plan.Ask = func(out *judge.Prediction) {
+		out.Claims = claims(plan, on.On)
+		if p.Sends(on.On) {
+			requests{plan, p.Requests}.ask(out, on.Guards)
+		}
+	}
+	return plan
+}
+
+// claims: what the traffic did, what the ReplicaSets did, how it ended, and that it stayed so.
+func claims(p *runner.Plan, on cluster.Capabilities) []judge.Claim {
+	return slices.Concat([]judge.Claim{p.Weights(), p.Sizes("canary-sizes", runner.V1), p.Sizes("stable-sizes", runner.V2)}, exposure(p, on), []judge.Claim{
+		p.Promotion(),
+		p.Ends("final-weight", "the canary weight at the end", runner.Weight, rollouts.RuleBranchB),
+		p.Ends("final-canary", "the wanted size of v1 at the end", runner.Size(runner.V1), rollouts.RuleCounts),
+		p.Ends("final-stable", "the wanted size of v2 at the end", runner.Size(runner.V2), rollouts.RuleScaleDown),
+		p.Ends("final-promoted", "v1 is the stable version at the end (1 = yes)", runner.Promoted, rollouts.RulePromote),
+		p.Still("quiet", "nothing moves after the end", p.Moving()...),
+	})
+}
+
+// exposure is the greatest weight before the canary is whole, where the model
+// passes through such a state at all.
+func exposure(p *runner.Plan, on cluster.Capabilities) []judge.Claim {
+	replicas := p.Spec.Replicas
+	if replicas == 0 { // there is nothing to expose, and nothing to say
+		return nil
+	}
+	if p.Start.Available[runner.V1] >= replicas && !slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Available[runner.V1] < replicas }) {
+		whole := judge.Always{Cond: runner.Is(runner.Available(runner.V1), judge.GreaterEqual, replicas), Window: p.Drilled()}
+		return []judge.Claim{p.Claim("exposure", fmt.Sprintf("the canary never has fewer than %d available pods", replicas), whole, rollouts.RuleWindowActive)}
+	}
+	check, rules := p.Exposure(runner.V1), []rollouts.Rule{rollouts.RuleBranchD, rollouts.RuleBranchF1, rollouts.RuleStableGuard, rollouts.RuleSubsetGuard}
+	if !on.Has(cluster.ScriptedReadiness) { // real pods may become available two at a time
+		check.First = nil
+	}
+	out := []judge.Claim{p.Claim("exposure", fmt.Sprintf("the greatest canary weight while fewer than %d canary pods are available", replicas), check, rules...)}
+	if check.First == nil {
+		return out
+	}
+	_, _, size := p.MaxWeightWhile(runner.V1, replicas)
+	check.First = &judge.FirstAt{Of: runner.Size(runner.V1), Want: float64(size), Unit: "wanted"}
+	return append(out, p.Claim("exposure-size", "the size of the canary ReplicaSet when that weight was first reached", check, rules...))
+}

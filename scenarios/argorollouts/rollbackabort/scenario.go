@@ -1,0 +1,76 @@
+// Package rollbackabort is the scenario rollback-window-abort: during a
+// rollback inside rollbackWindow somebody reaches for a way out.
+package rollbackabort
+
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rollback"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	rollback.Params
+	Escape   string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
+	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
+}
+
+// Values of Params.Escape.
+const (
+	Abort       = "abort"
+	PromoteFull = "promote-full"
+)
+
+// Scenario is rollback-window-abort.
+type Scenario struct{ rollback.Base }
+
+func (Scenario) Name() string { return "rollback-window-abort" }
+
+func (Scenario) Summary() string {
+	return "abort (or promote --full) during a rollback inside rollbackWindow: does it help?"
+}
+
+func (Scenario) Defaults() any {
+	return &Params{Params: rollback.DefaultParams(), Escape: Abort, AtWeight: 100}
+}
+
+// Check also refuses an abort at a weight that the model never reaches.
+func (p *Params) Check(on runner.Setting) error {
+	if err := p.Params.Check(on); err != nil || p.Escape != Abort {
+		return err
+	}
+	if p.DynamicStableScale {
+		return scenario.Refuse("escape", "abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
+	}
+	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AtWeight > reached {
+		return scenario.Refuse("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most", p.AtWeight, p.Steps, on.Version, reached)
+	}
+	return nil
+}
+
+// Plan claims of an abort whether it lasts, and whether anybody is told.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	if p.Escape == PromoteFull {
+		return p.With(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})
+	}
+	plan := p.With(on, rollouts.RollbackOptions{AbortAtWeight: &p.AtWeight})
+	ask, rules := plan.Ask, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleBranchC}
+	plan.Ask = func(out *judge.Prediction) {
+		ask(out)
+		out.Claims = append(out.Claims, plan.Aborts("abort-status"), plan.Told("abort-event", rules...))
+		if plan.Count(rollouts.EventAborted) > 0 {
+			return
+		}
+		const condition = "abort-condition"
+		out.Claims = append(out.Claims, plan.Claim(condition, "no condition says RolloutAborted (0 = none)", judge.Always{Cond: runner.Is(condition, judge.Equal, 0), Window: plan.Drilled()}, rules...))
+		out.Definitions = append(out.Definitions, runner.OfRollout(condition, "1 while the condition Progressing has the reason RolloutAborted", func(v *series.View) (series.Value, bool) {
+			return runner.Truth(runner.Progressing(v) == rollouts.ReasonAborted), true
+		}))
+	}
+	return plan
+}

@@ -1,0 +1,282 @@
+package rollout_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/scenariotest"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+)
+
+// versions has one release of each group that the model tells apart.
+var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
+
+// cells reach all moves, and the branches of what is predicted of them.
+var cells = []string{
+	`{}`,
+	`{steps: [10, pause forever, 25, pause forever, 100], replicas: 12, script: [update, promote, {lose: {pods: 3, of: canary}}, abort, retry]}`,
+	`{steps: [10, pause forever, 25, pause forever, 100], replicas: 12, routing: subsets, script: [update, promote, lose 3 canary, abort, retry]}`,
+	`{steps: [10, pause 30s, 50, pause 30s, 100], script: [update, until 50, abort]}`,
+	`{steps: [50, pause 2s, 100], script: [update, roll back]}`,
+	`{steps: [50, pause 2s, 100], rollbackWindow: 3, script: [update, roll back]}`,
+	`{steps: [50, pause forever, 100], abortScaleDownDelaySeconds: 0, script: [update, abort]}`,
+	`{steps: [50, pause forever, 100], abortScaleDownDelaySeconds: -1, script: [update, abort, retry at once, promote]}`,
+	`{steps: [50, pause forever, 100], script: [update, abort at once, retry]}`,
+	`{steps: [50, pause forever, 100], script: [update, update, promote full]}`,
+	`{steps: [50, pause forever, 100], dynamicStableScale: true, script: [update, lose 2 stable, abort, regain stable]}`,
+	`{steps: [50, pause forever, 100], script: [update, scale 16, promote, scale 4]}`,
+	`{steps: [50, pause forever, 100], script: [update, {steps: [20, pause 5s, 80]}, wait 1m]}`,
+	`{steps: [50, pause forever, 100], routing: none, replicas: 4, script: [update, lose 1 canary, abort]}`,
+	`{steps: [], script: [update]}`,
+	`{replicas: 0, script: [update, scale 2]}`,
+	`{steps: [50, pause forever, 100], script: [update, restart controller, controller v1.9.2, promote]}`,
+	`{steps: [50, pause forever, 100], script: [update, scale 6, {steps: [20, pause forever]}, apply again, apply again]}`,
+	`{steps: [50, pause forever, 100], script: [regain canary, roll back]}`,
+}
+
+// with is the scenario's defaults with some parameters changed, as a drill changes them.
+func with(t testing.TB, params string) any {
+	t.Helper()
+	out := rollout.Scenario{}.Defaults()
+	doc, err := strictyaml.Parse("params", []byte(params))
+	if err == nil {
+		err = doc.Decode(out)
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", params, err)
+	}
+	return out
+}
+
+func predict(t testing.TB, params, version string) judge.Prediction {
+	t.Helper()
+	p, in := with(t, params), map[string]string{scenario.ArgoRollouts: version}
+	if err := (rollout.Scenario{}).Check(p, in); err != nil {
+		t.Fatalf("%s on %s: %v", params, version, err)
+	}
+	out, err := rollout.Scenario{}.Predict(scenario.Input{Params: p, On: cluster.Offered(cluster.Embedded), Versions: in})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestEveryPredictionReadsDefinedSeriesOnlyAndHasItsBasis(t *testing.T) {
+	t.Parallel()
+	for _, params := range cells {
+		for _, version := range versions {
+			p := predict(t, params, version)
+			scenariotest.ReadsDefinedSeries(t, params+" "+version, p)
+			scenariotest.HasBasis(t, params+" "+version, p)
+		}
+	}
+}
+
+// TestAnswerKeysMatchTheirGoldenFile: what each script leads to, and the versions that
+// predict the same beside each other.
+func TestAnswerKeysMatchTheirGoldenFile(t *testing.T) {
+	t.Parallel()
+	var b strings.Builder
+	for _, params := range cells {
+		fmt.Fprintf(&b, "%s\n", params)
+		var keys []string
+		of := map[string][]string{}
+		for _, version := range versions {
+			text := text(predict(t, params, version))
+			if len(of[text]) == 0 {
+				keys = append(keys, text)
+			}
+			of[text] = append(of[text], version)
+		}
+		for _, key := range keys {
+			fmt.Fprintf(&b, "  %s\n%s", strings.Join(of[key], " "), key)
+		}
+	}
+	golden.Check(t, "keys.golden", []byte(b.String()))
+}
+
+// text is what is predicted, without its basis.
+func text(p judge.Prediction) string {
+	var b strings.Builder
+	for _, n := range p.Notes {
+		fmt.Fprintf(&b, "    note: %s\n", n)
+	}
+	for _, c := range p.Claims {
+		if c.ID != "quiet" && c.ID != "calm" {
+			fmt.Fprintf(&b, "    %-12s %s\n", c.ID, c.Check.Predicted())
+		}
+	}
+	for _, g := range p.Guards {
+		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.Expected)
+	}
+	return b.String()
+}
+
+func TestMovesAreReadAndWritten(t *testing.T) {
+	t.Parallel()
+	canary3 := &rollout.Pods{Pods: 3, Of: rollout.Canary}
+	for written, c := range map[string]struct {
+		want rollout.Move
+		as   string // "" for as it was
+	}{
+		`"update"`:                            {rollout.Move{Word: rollout.Update}, ""},
+		`"promote --full"`:                    {rollout.Move{Word: rollout.PromoteFull}, `"promote full"`},
+		`"rollback"`:                          {rollout.Move{Word: rollout.RollBack}, `"roll back"`},
+		`"abort  at once"`:                    {rollout.Move{Word: rollout.Abort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
+		`"lose 3 canary"`:                     {rollout.Move{Details: rollout.Details{Lose: canary3}}, ""},
+		`"lose 3 of canary"`:                  {rollout.Move{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`{"lose":{"pods":3,"of":"canary"}}`:   {rollout.Move{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
+		`"regain stable"`:                     {rollout.Move{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.Stable}}}, ""},
+		`"scale to 20 at once"`:               {rollout.Move{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`{"scale":20,"atOnce":true}`:          {rollout.Move{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
+		`"until 25%"`:                         {rollout.Move{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
+		`{"steps":[{"setWeight":5}]}`:         {with(t, `{script: [{steps: [5]}]}`).(*rollout.Params).Script[0], ""},
+		`{"steps":[{"pause":{}},"analysis"]}`: {with(t, `{script: [{steps: [pause forever, {analysis: {}}]}]}`).(*rollout.Params).Script[0], `{"steps":[{"pause":{}},{"analysis":{}}]}`},
+	} {
+		var got rollout.Move
+		if err := json.Unmarshal([]byte(written), &got); err != nil || !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s is %+v, error %v", written, got, err)
+			continue
+		}
+		if c.as == "" {
+			c.as = written
+		}
+		if raw, err := json.Marshal(got); err != nil || string(raw) != c.as {
+			t.Errorf("%s is written %s, error %v, want %s", written, raw, err, c.as)
+		}
+	}
+}
+
+func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]int{
+		"lose 80% stable": 8, "lose 25 % of stable": 3, "lose 1% stable": 1, "{lose: {percent: 100, of: stable}}": 10,
+		"lose 80% stable, regain 50% stable": 4,
+	} {
+		p := with(t, "{replicas: 10, script: ["+script+"]}").(*rollout.Params)
+		rules, _ := rollouts.RulesFor("v1.8.2")
+		c := rollout.NewCourse(rules, p.Model())
+		for _, m := range p.Script {
+			var reread rollout.Move
+			if raw, _ := json.Marshal(m); json.Unmarshal(raw, &reread) != nil {
+				t.Fatalf("%s cannot be read back", raw)
+			}
+			c.Take(reread)
+		}
+		if got := c.Lost("v1"); got != want {
+			t.Errorf("%s: %d pods are lost, want %d", script, got, want)
+		}
+	}
+}
+
+func TestMistakesNameTheirPlaceAndTheNearestWord(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{
+		"- update\n- abrot":                `p:3: script[1]: "abrot" is no move, did you mean "abort"?`,
+		"- update\n- lose 3 canari":        `p:3: script[1]: "canari" is no version whose pods can be named, expected canary or stable, did you mean "canary"?`,
+		"- lose canary":                    `p:2: script[0]: lose: how many pods?`,
+		"- lose 3":                         `p:2: script[0]: lose: whose pods? Say canary or stable`,
+		"- lose 3 4 canary":                `p:2: script[0]: lose: unexpected "4"`,
+		"- lose 120% stable":               `p:2: script[0]: lose: "120%" is not a number of pods or a whole percentage from 1 to 100`,
+		"- lose 0.8 stable":                `p:2: script[0]: lose: "0.8" is not a number of pods`,
+		"- {lose: {pods: 3, off: canary}}": `p:2: script[0].lose.off: unknown field, did you mean "of"?`,
+		"- {loose: {pods: 3, of: canary}}": `p:2: script[0].loose: unknown field, did you mean "lose"?`,
+		"- {scale: 3, until: 5}":           `p:2: script[0]: bad move {"scale":3,"until":5}: a mapping has exactly one of`,
+		"- wait 3":                         `p:2: script[0]: wait: "3" is no duration: give a number with a unit`,
+		"- scale up":                       `p:2: script[0]: scale: "up" is no number`,
+		"- controller 1.9.2":               `p:2: script[0]: controller: "1.9.2" is no version, expected one such as v1.9.2`,
+		"- until 101":                      `p:2: script[0]: until: 101 is no weight to wait for, expected 0 to 100`,
+		"- update by gti":                  `p:2: script[0]: by gti: expected git or you, did you mean "git"?`,
+		"- roll back to v1":                `p:2: script[0]: roll back to v1: expected a revision, such as "roll back to 12"`,
+		"- {steps: [{setWeigth: 5}]}":      `p:2: script[0].steps[0].setWeigth: unknown field, did you mean "setWeight"?`,
+		"- 3":                              `p:2: script[0]: bad move 3`,
+	} {
+		doc, err := strictyaml.Parse("p", []byte("script:\n"+script+"\n"))
+		if err == nil {
+			err = doc.Decode(rollout.Scenario{}.Defaults())
+		}
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: error %v, want %s", script, err, want)
+		}
+	}
+}
+
+func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
+	t.Parallel()
+	for params, want := range map[string]string{
+		`{script: []}`:               "script: has no move",
+		`{script: [until 5]}`:        "script[0]: until 5: expected after a move, such as [update, until 25, abort]",
+		`{steps: [101]}`:             "steps[0].setWeight: 101 is no weight, expected 0 to 100",
+		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: 11 is more than the 10 replicas",
+		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends by itself after 5 s, perhaps before that is done; expected 10 s or more",
+		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the delay of a scale-down ends by itself after 5 s",
+		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
+	} {
+		err := rollout.Scenario{}.Check(with(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: error %v, want %s", params, err, want)
+		}
+	}
+}
+
+func TestReleasesAreThoseOfTheScript(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string][]string{
+		`[update]`:             nil,
+		`[restart controller]`: {""},
+		`[controller v1.9.2, update, restart controller, controller v1.8.3, controller v1.9.2]`: {"", "v1.8.3", "v1.9.2"},
+	} {
+		if got := (rollout.Scenario{}).Releases(with(t, "{script: "+script+"}"))[scenario.ArgoRollouts]; !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %q, want %q", script, got, want)
+		}
+	}
+}
+
+// FuzzMove: whatever somebody writes is a move that is read again as it was written, or an
+// error of one line.
+func FuzzMove(f *testing.F) {
+	for _, text := range []string{`"update"`, `"lose 3 canary at once"`, `{"steps":[5,"pause"]}`, `{"lose":{"pods":3,"of":"canary"}}`, `"until 25%"`, `"wait 1h"`, `null`, `"scale to"`, `""`, `" at once"`} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		var move, again rollout.Move
+		if err := move.UnmarshalJSON([]byte(text)); err != nil {
+			if strings.ContainsAny(err.Error(), "\n\r") && !strings.ContainsAny(text, "\n\r") {
+				t.Errorf("the error has more than one line: %q", err)
+			}
+			return
+		}
+		raw, err := json.Marshal(move)
+		if err == nil {
+			err = json.Unmarshal(raw, &again)
+		}
+		if err != nil || !reflect.DeepEqual(move, again) {
+			t.Errorf("%s is %+v, and as %s %+v (%v)", text, move, raw, again, err)
+		}
+	})
+}
+
+// Without the second pause the update is over before a pod can be lost, which makes nothing safe.
+func TestNoHintIsSafeBecauseTheScriptIsInVain(t *testing.T) {
+	t.Parallel()
+	const script = `replicas: 12, script: [update, promote, lose 3 canary, abort, retry]`
+	if over := predict(t, `{steps: [10, pause forever, 25], `+script+`}`, "v1.8.2"); over.InVain != 3 {
+		t.Errorf("%d moves are in vain after the update is over, want 3", over.InVain)
+	}
+	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
+	in := scenario.Input{Params: with(t, params), Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"}, On: cluster.Offered(cluster.Embedded)}
+	for _, turn := range scenario.Turns(rollout.Scenario{}, in, predict(t, params, "v1.8.2")) {
+		if turn.Then == "[10, pause forever, 25]" {
+			t.Errorf("%+v", turn)
+		}
+	}
+}

@@ -1,0 +1,207 @@
+// Package rollout is the scenario rollout: any Rollout, and whatever somebody writes down
+// that happens to it.
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// mostReplicas is that of the parameter.
+const mostReplicas = 500
+
+// maxScriptMoves limits a written script: the time to simulate it grows faster than its length.
+const maxScriptMoves = 200
+
+// Params are the scenario's parameters.
+type Params struct {
+	rolloutspec.Manifest
+	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart pods, analysis passes, analysis fails, load 150, unpin stable, stop controller, kill controller, restart controller, controller v1.9.2, {steps: [...]}, {set: {...}}"`
+	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
+	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
+	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
+	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
+	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
+	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
+	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"86400" doc:"how long the old ReplicaSet is kept after a promotion"`
+	AbortDelay           int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
+	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
+	// Found is the Rollout where it was there before, on a cluster of somebody's.
+	Found *Found `json:"found,omitempty" derived:"yes"`
+}
+
+// A Script is the moves in their order.
+type Script []Move
+
+// analyses says whether it tells how they end; else they are successful at once.
+func (s Script) analyses() bool {
+	return slices.ContainsFunc(s, func(m Move) bool { return m.Word == Pass || m.Word == Fail })
+}
+
+// Scenario is rollout.
+type Scenario struct{ runner.Base }
+
+var (
+	_ scenario.Scenario   = Scenario{}
+	_ scenario.GuardNames = Scenario{}
+	_ scenario.Upgrader   = Scenario{}
+	_ scenario.Quick      = Scenario{}
+)
+
+func (Scenario) Name() string { return "rollout" }
+
+func (Scenario) Summary() string {
+	return "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?"
+}
+
+// Releases are the versions of the controller that the script comes to.
+func (Scenario) Releases(params any) map[string][]string {
+	var out []string
+	for _, move := range params.(*Params).Script {
+		if move.OfController() {
+			out = append(out, move.Controller)
+		}
+	}
+	if out == nil {
+		return nil
+	}
+	later := slices.DeleteFunc(out, func(version string) bool { return version == "" })
+	slices.Sort(later)
+	return map[string][]string{scenario.ArgoRollouts: append([]string{""}, slices.Compact(later)...)}
+}
+
+// Needs: the script decides which pods are ready.
+func (Scenario) Needs(params any) cluster.Capabilities {
+	if rollouts.Routing(params.(*Params).Routing) == rollouts.RoutingNone {
+		return cluster.Capabilities{cluster.ScriptedReadiness}
+	}
+	return cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh}
+}
+
+func (Scenario) Defaults() any {
+	c := runner.DefaultCanary()
+	return &Params{
+		Script:   Script{{Word: Update}, {Details: Details{Lose: &Pods{Pods: 3, Of: Canary}}}, {Word: Abort}, {Word: Retry}, {Word: Promote}},
+		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortDelay: 5,
+		Quiet: scenario.Duration(10 * time.Second),
+	}
+}
+
+// Remarks are those on the steps and on the manifest.
+func (p *Params) Remarks() []string {
+	notes := p.Steps.Notes()
+	if p.Script.analyses() {
+		_, notes = p.Steps.Analysed()
+	}
+	return slices.Concat(notes, p.Manifest.Remarks(), p.Replacements())
+}
+
+// Check refuses what the controller would refuse, and a script that nobody can play.
+func (p *Params) Check(on runner.Setting) error {
+	if len(p.Script) == 0 {
+		return scenario.Refuse("script", "has no move; %s", expected())
+	}
+	if len(p.Script) > maxScriptMoves && p.Found == nil {
+		return scenario.Refuse("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
+	}
+	for i, move := range p.Script {
+		if move.Steps != nil {
+			if err := move.Steps.CheckLength(fmt.Sprintf("script[%d].steps", i)); err != nil {
+				return err
+			}
+		}
+		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
+			return scenario.Refuse(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]", move)
+		}
+	}
+	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Found == nil {
+		return err
+	}
+	return p.Found.unlike(p)
+}
+
+// Plan plays the script.
+func (p *Params) Plan(on runner.Setting) *runner.Plan {
+	c := p.course(on.Rules, pace{})
+	plan := p.planOf(c)
+	if p.Found == nil { // what was done to it is no plan
+		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
+	}
+	if _, asked := on.Guards[Usage]; asked && c.look == nil {
+		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
+	}
+	if c.look != nil {
+		plan.Ask = func(out *judge.Prediction) {
+			out.Claims = plan.Traced()
+			c.look.ask(plan, on.Guards, out)
+		}
+	}
+	return plan
+}
+
+func (p *Params) planOf(c *Course) *runner.Plan {
+	plan := runner.NewPlan(c.player.Play(), p.Quiet)
+	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
+	plan.Own, plan.InVain = p.Subject, c.vain
+	if p.Found != nil {
+		plan.Hashes, plan.OnlyRoute = p.Found.Hashes, p.Found.Route
+	}
+	return plan
+}
+
+// Answer is Check, and claims and guards of the same play.
+func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
+	p, on := in.Params.(*Params), runner.SettingOf(in)
+	if p.Found == nil {
+		return s.Base.Answer(in)
+	}
+	if err := p.Check(on); err != nil {
+		return judge.Prediction{}, err
+	}
+	return p.predictFound(on.Version, in.Guards), nil
+}
+
+// Predict plays the script on the model of the version.
+func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p, version := in.Params.(*Params), in.Versions[scenario.ArgoRollouts]
+	if p.Found != nil {
+		return p.predictFound(version, in.Guards), nil
+	}
+	out, err := s.Base.Predict(in)
+	out.Notes = append(p.production(version, in.Guards), out.Notes...)
+	return out, err
+}
+
+// production says what the script would do with as many replicas as there are in production,
+// where few pods hide what a weight does to them.
+func (p *Params) production(version string, limits map[string]float64) []string {
+	if p.ProductionReplicas == 0 {
+		return nil
+	}
+	there := p.Scaled(p.ProductionReplicas)
+	there.ProductionReplicas = 0
+	guards, err := there.Worst(version, limits)
+	if err != nil {
+		return []string{fmt.Sprintf("with the %d replicas of production: %v", p.ProductionReplicas, err)}
+	}
+	var out []string
+	for _, g := range guards {
+		text := fmt.Sprintf("%s %g", g.ID, *g.Expected)
+		if *g.Expected > g.Limit {
+			text += " (unsafe)"
+		}
+		out = append(out, text)
+	}
+	return []string{fmt.Sprintf("with the %d replicas of production the model predicts as the worst %s", p.ProductionReplicas, strings.Join(out, ", "))}
+}

@@ -1,0 +1,109 @@
+package rollout
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Model is the Rollout as the model knows it.
+func (p *Params) Model() rollouts.Spec {
+	out := rollouts.Spec{
+		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
+		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
+		AbortScaleDownDelaySeconds: runner.Set(p.AbortDelay),
+	}
+	if p.Script.analyses() {
+		out.Steps, _ = p.Steps.Analysed()
+	}
+	if p.Subject != nil {
+		p.manifest(&out, p.Subject.Object().Spec)
+	}
+	return out
+}
+
+// manifest adds what only a manifest of somebody's own says.
+func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
+	if n := spec.ProgressDeadlineSeconds; n != nil {
+		out.ProgressDeadlineSeconds = int(*n)
+	}
+	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
+	if b := spec.Strategy.BlueGreen; b != nil {
+		out.Steps, out.Routing = nil, ""
+		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled, AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
+		out.BlueGreen.Analysis, out.MaxUnavailable = p.Subject.Analysed && p.Script.analyses(), pods(b.MaxUnavailable, p.Replicas, false)
+		if n := b.PreviewReplicaCount; n != nil {
+			out.BlueGreen.PreviewReplicas = new(int(*n))
+		}
+		return
+	}
+	c := spec.Strategy.Canary
+	out.PingPong = c.PingPong != nil
+	out.MaxSurge, out.MaxUnavailable = pods(c.MaxSurge, p.Replicas, true), pods(c.MaxUnavailable, p.Replicas, false)
+	if t := c.ReplicaProgressThreshold; t != nil {
+		kind := rollouts.ThresholdPods
+		if t.Type == v1alpha1.ProgressTypePercentage {
+			kind = rollouts.ThresholdPercent
+		}
+		out.Threshold = &rollouts.Threshold{Type: kind, Value: int(t.Value)}
+	}
+	if t := c.TrafficRouting; t != nil && t.Istio != nil {
+		out.SecondService = len(t.Istio.VirtualServices) > 1
+		out.RoutesOmitted = p.Found != nil && p.Found.Route != ""
+	}
+}
+
+// pods is a number or a share of the replicas, nil where it is not set.
+func pods(n *intstr.IntOrString, replicas int, up bool) *int {
+	if n == nil {
+		return nil
+	}
+	out, err := intstr.GetScaledValueFromIntOrPercent(n, replicas, up)
+	if err != nil {
+		return nil // which the API server refuses
+	}
+	return &out
+}
+
+// Fields are those of the Rollout that a move sets, as the parameters of their names.
+type Fields struct {
+	MinPodsPerReplicaSet *int  `json:"minPodsPerReplicaSet,omitempty"`
+	DynamicStableScale   *bool `json:"dynamicStableScale,omitempty"`
+	RollbackWindow       *int  `json:"rollbackWindow,omitempty"`
+	ScaleDownDelay       *int  `json:"scaleDownDelaySeconds,omitempty"`
+	AbortDelay           *int  `json:"abortScaleDownDelaySeconds,omitempty"`
+}
+
+func (f Fields) check() error {
+	if f == (Fields{}) {
+		return errors.New("set: expected minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, scaleDownDelaySeconds or abortScaleDownDelaySeconds")
+	}
+	as := Scenario{}.Defaults()
+	text, _ := json.Marshal(f)
+	return cmp.Or(json.Unmarshal(text, as), scenario.CheckBounds(as))
+}
+
+// over is a spec with them.
+func (f Fields) over(s rollouts.Spec) *rollouts.Spec {
+	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
+	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions), ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
+	if f.AbortDelay != nil {
+		s.AbortScaleDownDelaySeconds = runner.Set(*f.AbortDelay)
+	}
+	return &s
+}
+
+// String is such as "rollbackWindow 3".
+func (f Fields) String() string {
+	text, _ := json.Marshal(f)
+	return strings.NewReplacer(`{`, "", `}`, "", `"`, "", ":", " ", ",", ", ").Replace(string(text))
+}

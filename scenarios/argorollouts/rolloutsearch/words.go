@@ -1,0 +1,132 @@
+package rolloutsearch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// says tells what a move leads to.
+func (r *Rollout) says(what string, before *state, move rollout.Move) string {
+	s := before.clone()
+	worst := &worst{meter: runner.Meter{Spec: r.Spec}, of: s, what: what}
+	s.machine().Watch(worst.look)
+	s.take(move)
+	s.rest()
+	current := before.machine().Status().Current
+	switch what {
+	case Stuck:
+		return s.standstill()
+	case Opposite:
+		if move.Word == rollout.Abort {
+			return fmt.Sprintf("the abort is lost: %s is promoted", current)
+		}
+		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().Current)
+	case runner.Nobody:
+		if worst.value == 0 { // of pods that the script took
+			return r.lostOn(s)
+		}
+	}
+	return worst.says
+}
+
+// worst keeps in words what traffic meets when a guard is at its worst.
+type worst struct {
+	meter runner.Meter
+	of    *state
+	what  string
+	value float64
+	says  string
+}
+
+func (w *worst) look(at *rollouts.World) {
+	for id, value := range w.meter.Read(at, w.of.replicas, w.of.ready).All() {
+		if id == w.what && value > w.value {
+			w.value, w.says = value, w.words(at, value)
+		}
+	}
+}
+
+func (w *worst) words(at *rollouts.World, value float64) string {
+	if w.what == runner.Missing {
+		return fmt.Sprintf("%.4g ready pods are missing where traffic goes", value)
+	}
+	most, load := 0, -1.0
+	for i, share := range w.meter.Shares() {
+		ready := float64(w.of.ready(&at.Sets[i]))
+		if w.what == runner.Nobody && ready > 0 {
+			continue
+		}
+		if each := share / max(ready, 1); each > load {
+			most, load = i, each
+		}
+	}
+	rs, share := at.Sets[most], w.meter.Shares()[most]
+	if w.what == runner.Nobody {
+		return fmt.Sprintf("%.4g %% of the traffic leads to %s, which has no ready pod", share, rs.Version)
+	}
+	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version, share, ready(w.of.ready(&rs)), value)
+}
+
+func ready(pods int) string {
+	if pods == 1 {
+		return "1 ready pod"
+	}
+	return fmt.Sprintf("%d ready pods", pods)
+}
+
+// lostOn tells of traffic that stays with a version whose pods are lost.
+func (r *Rollout) lostOn(s *state) string {
+	w, meter := s.machine().World(), runner.Meter{Spec: r.Spec}
+	meter.Read(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
+	var dead, alive string
+	for i, rs := range w.Sets {
+		switch share := meter.Shares()[i]; {
+		case share > 0 && rs.Available == 0:
+			dead = fmt.Sprintf("%.4g %% of the traffic stays with %s, all of whose pods are lost", share, rs.Version)
+		case rs.Available > 0:
+			alive = fmt.Sprintf(", while %s has %s", rs.Version, ready(rs.Available))
+		}
+	}
+	return dead + alive
+}
+
+// standstill tells where a Rollout stands still, and for how long.
+func (s *state) standstill() string {
+	m := s.machine()
+	status, w := m.Status(), m.World()
+	what := fmt.Sprintf("%s is never promoted", status.Current)
+	switch {
+	case w.Template != status.Current:
+		what = fmt.Sprintf("the controller does not take up %s", w.Template)
+	case status.Abort:
+		what = fmt.Sprintf("after the abort %s does not get back all", status.Stable)
+	case status.Stable == status.Current:
+		what = fmt.Sprintf("%s is promoted, and does not get all", status.Current)
+	}
+	if m.Spec().Routing != rollouts.RoutingNone && m.Spec().BlueGreen == nil {
+		what += fmt.Sprintf(", the canary weight stays at %d", w.Weight)
+	}
+	return what + s.until()
+}
+
+// until is what would end a standstill.
+func (s *state) until() string {
+	later := s.clone()
+	var lost []string
+	for _, rs := range s.machine().World().Sets {
+		if n := s.course.Lost(rs.Version); n > 0 {
+			later.course.Heal(rs.Version)
+			lost = append(lost, fmt.Sprintf("%d of %s", n, rs.Version))
+		}
+	}
+	if later.course.Outlast(); len(lost) == 0 || !later.arrived() {
+		return ", for good"
+	}
+	slices.Sort(lost)
+	return ", until the lost pods are ready again: " + strings.Join(lost, ", ")
+}

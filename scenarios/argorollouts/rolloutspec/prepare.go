@@ -1,0 +1,176 @@
+package rolloutspec
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+)
+
+// readinessGate hands the pods' readiness to the script.
+const readinessGate = "reckon.dev/ready"
+
+// prepare makes of the manifest what a cluster of simulated pods gets, and notes what is
+// replaced. Values of the environment and the like stay where they are: what a cluster
+// gets is recorded.
+func (r *reading) prepare() error {
+	ro := r.typed.DeepCopy()
+	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
+	ro.Status = v1alpha1.RolloutStatus{}
+	r.drop("spec.minReadySeconds", ro.Spec.MinReadySeconds != 0, "pods are available as soon as they are ready")
+	r.drop("spec.paused", ro.Spec.Paused, "")
+	r.drop("spec.restartAt", ro.Spec.RestartAt != nil, "")
+	ro.Spec.MinReadySeconds, ro.Spec.Paused, ro.Spec.RestartAt = 0, false, nil
+	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
+		r.replace("spec.revisionHistoryLimit is %d in place of %d: the model keeps every ReplicaSet", historyLimit, *limit)
+		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
+	}
+	if err := r.template(ro); err != nil {
+		return err
+	}
+	if c := ro.Spec.Strategy.Canary; c != nil {
+		r.prepareCanary(c)
+	} else {
+		r.prepareBlueGreen(ro.Spec.Strategy.BlueGreen)
+	}
+	var err error
+	r.object = ro
+	r.Rollout, err = json.Marshal(ro)
+	return err
+}
+
+// historyLimit is that of Argo Rollouts unless a manifest says otherwise.
+const historyLimit = 10
+
+// drop notes a field that a cluster does not get, where it was there.
+func (r *reading) drop(path string, there bool, why string) {
+	if !there {
+		return
+	}
+	if why != "" {
+		why = ": " + why
+	}
+	r.replace("%s is left out%s", path, why)
+}
+
+// template prepares the pods, which may be those of a Deployment.
+func (r *reading) template(ro *v1alpha1.Rollout) error {
+	ref := ro.Spec.WorkloadRef
+	if ref == nil {
+		r.pods("spec.template", &ro.Spec.Template)
+		return nil
+	}
+	if ref.Kind != "Deployment" {
+		return fmt.Errorf("spec.workloadRef: a %s cannot be followed here, expected a Deployment", ref.Kind)
+	}
+	o := r.fleet.Referred(r.from, ref.Kind, ref.Name)
+	if o == nil {
+		return fmt.Errorf("spec.workloadRef: Deployment %s is not beside the Rollout: its pods are unknown", ref.Name)
+	}
+	workload := &appsv1.Deployment{}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, workload); err != nil {
+		return fmt.Errorf("spec.workloadRef: Deployment %s: %w", ref.Name, err)
+	}
+	workload.ObjectMeta = metav1.ObjectMeta{Name: workload.Name}
+	if or(workload.Spec.Replicas, 1) != 0 {
+		r.replace("replicas of Deployment %s are 0: those of the Rollout are drilled", ref.Name)
+	}
+	workload.Spec.Replicas = new(int32)
+	r.pods("spec.template of Deployment "+ref.Name, &workload.Spec.Template)
+	var err error
+	r.Workload, err = json.Marshal(workload)
+	return err
+}
+
+// pods leaves of a template what a simulated pod has.
+func (r *reading) pods(path string, template *corev1.PodTemplateSpec) {
+	spec, kept := template.Spec, corev1.PodSpec{TerminationGracePeriodSeconds: new(int64), ReadinessGates: []corev1.PodReadinessGate{{ConditionType: readinessGate}}}
+	for _, c := range spec.Containers {
+		kept.Containers = append(kept.Containers, corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports})
+	}
+	r.replace("of %s the labels and annotations are kept, and of its containers names, images and ports: pods are simulated, and their readiness is the script's", path)
+	template.Spec = kept
+}
+
+func (r *reading) prepareCanary(c *v1alpha1.CanaryStrategy) {
+	const at = "spec.strategy.canary."
+	r.drop(at+"analysis", c.Analysis != nil, "it counts as successful")
+	r.drop(at+"antiAffinity", c.AntiAffinity != nil, "simulated pods are placed anywhere")
+	r.drop(at+"scaleDownDelayRevisionLimit", c.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
+	r.drop(at+"canaryMetadata", c.CanaryMetadata != nil, "no claim is about it")
+	r.drop(at+"stableMetadata", c.StableMetadata != nil, "no claim is about it")
+	c.Analysis, c.AntiAffinity, c.ScaleDownDelayRevisionLimit, c.CanaryMetadata, c.StableMetadata = nil, nil, nil, nil, nil
+	if c.TrafficRouting == nil {
+		return
+	}
+	if istio := c.TrafficRouting.Istio; istio != nil {
+		r.prepareIstio(c, istio)
+		return
+	}
+	if router := r.router(); router != "nginx" {
+		r.replace(at+"trafficRouting.%s is replaced by nginx: what it writes to is not here", router)
+		c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: r.from.GetName()}}
+	}
+	if len(c.TrafficRouting.Nginx.StableIngresses) > 0 {
+		c.TrafficRouting.Nginx.StableIngress = c.TrafficRouting.Nginx.StableIngresses[0]
+		c.TrafficRouting.Nginx.StableIngresses = nil
+	}
+	c.TrafficRouting.ManagedRoutes = nil
+	r.replace("the weight is read from the Rollout's status: no VirtualService has it")
+}
+
+func (r *reading) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
+	const at = "spec.strategy.canary.trafficRouting."
+	r.drop(at+"managedRoutes", c.TrafficRouting.ManagedRoutes != nil, "steps for them count as successful")
+	c.TrafficRouting.ManagedRoutes = nil
+	services := VirtualServices(istio)
+	for i, vs := range services {
+		name, _, elsewhere := strings.Cut(vs.Name, ".")
+		if elsewhere {
+			r.replace("VirtualService %s is in the Rollout's namespace", vs.Name)
+		}
+		routes := vs.Routes
+		if len(routes) > 1 {
+			r.replace("of the routes of VirtualService %s the first is there: the weights of all are the same", name)
+			routes = routes[:1]
+		}
+		if i > 0 {
+			routes = services[0].Routes
+		}
+		services[i] = v1alpha1.IstioVirtualService{Name: name, Routes: routes}
+	}
+	istio.VirtualService, istio.VirtualServices = nil, services
+	if len(services) == 1 {
+		istio.VirtualService, istio.VirtualServices = &services[0], nil
+	}
+	if istio.DestinationRule != nil && c.CanaryService != "" && c.StableService != "" {
+		r.drop(at+"istio.destinationRule", true, "the Services tell the versions apart")
+		istio.DestinationRule = nil
+	} else if istio.DestinationRule != nil {
+		c.CanaryService, c.StableService = "", ""
+	}
+}
+
+func (r *reading) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
+	const at = "spec.strategy.blueGreen."
+	r.Analysed = b.PrePromotionAnalysis != nil
+	if r.Analysed {
+		r.replace(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
+	}
+	r.drop(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")
+	r.drop(at+"antiAffinity", b.AntiAffinity != nil, "simulated pods are placed anywhere")
+	r.drop(at+"scaleDownDelayRevisionLimit", b.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
+	r.drop(at+"activeMetadata", b.ActiveMetadata != nil, "no claim is about it")
+	r.drop(at+"previewMetadata", b.PreviewMetadata != nil, "no claim is about it")
+	b.PrePromotionAnalysis, b.PostPromotionAnalysis, b.AntiAffinity, b.ScaleDownDelayRevisionLimit = nil, nil, nil, nil
+	b.ActiveMetadata, b.PreviewMetadata = nil, nil
+	if b.PreviewService == "" {
+		b.PreviewService = b.ActiveService + "-preview"
+		r.replace(at+"previewService is %s: the model knows no Rollout without one", b.PreviewService)
+	}
+}

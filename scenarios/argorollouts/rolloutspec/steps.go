@@ -1,0 +1,251 @@
+package rolloutspec
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Steps are canary steps.
+type Steps []Step
+
+// Step is one canary step: exactly one field is set.
+type Step struct {
+	SetWeight      *int         `json:"setWeight,omitempty"`
+	Pause          *Pause       `json:"pause,omitempty"`
+	SetCanaryScale *CanaryScale `json:"setCanaryScale,omitempty"`
+	Passed
+}
+
+// Passed are the steps that change neither weight nor pods of the canary. A drill has
+// none of what they refer to, so each counts as successful at once: in its place there
+// is a setWeight to the weight that holds already.
+type Passed struct {
+	Analysis       *v1alpha1.RolloutAnalysis       `json:"analysis,omitempty"`
+	Experiment     *v1alpha1.RolloutExperimentStep `json:"experiment,omitempty"`
+	SetHeaderRoute *v1alpha1.SetHeaderRoute        `json:"setHeaderRoute,omitempty"`
+	SetMirrorRoute *v1alpha1.SetMirrorRoute        `json:"setMirrorRoute,omitempty"`
+	Plugin         *v1alpha1.PluginStep            `json:"plugin,omitempty"`
+}
+
+// Pause lasts for Duration; without one, until it is promoted.
+type Pause struct {
+	Duration *Length `json:"duration,omitempty"`
+}
+
+// Length is how long a pause lasts. Beside text with a unit it reads what Rollouts does:
+// 300 and "300" are seconds (RolloutPause.DurationSeconds).
+type Length struct{ scenario.Duration }
+
+// UnmarshalJSON reads 300, "300" and "5m".
+func (l *Length) UnmarshalJSON(text []byte) error {
+	if seconds, err := strconv.ParseInt(strings.Trim(string(text), `"`), 10, 32); err == nil && seconds >= 0 {
+		l.Duration = scenario.Duration(time.Duration(seconds) * time.Second)
+		return nil
+	}
+	return l.Duration.UnmarshalJSON(text)
+}
+
+// CanaryScale sizes the canary apart from its weight.
+type CanaryScale struct {
+	Replicas           *int `json:"replicas,omitempty"`
+	Weight             *int `json:"weight,omitempty"`
+	MatchTrafficWeight bool `json:"matchTrafficWeight,omitempty"`
+}
+
+// SetWeight makes a setWeight step.
+func SetWeight(w int) Step { return Step{SetWeight: &w} }
+
+// PauseFor makes a pause step.
+func PauseFor(d time.Duration) Step {
+	return Step{Pause: &Pause{Duration: &Length{scenario.Duration(d)}}}
+}
+
+// Forever makes a pause without an end.
+func Forever() Step { return Step{Pause: &Pause{}} }
+
+// plain is a Step without its short forms.
+type plain Step
+
+// Shape is a step without its short forms: what a mapping can hold.
+func (Step) Shape() any { return plain{} }
+
+// stepForms are the ways to write a step.
+const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.StepKinds
+
+// UnmarshalJSON reads the Rollout's own form and two short ones: a number is a
+// weight, "pause" a pause of one second.
+func (s *Step) UnmarshalJSON(text []byte) error {
+	text = bytes.TrimSpace(text)
+	if len(text) > 0 && text[0] == '"' {
+		var word string
+		if err := json.Unmarshal(text, &word); err != nil {
+			return err
+		}
+		return s.short(word)
+	}
+	if len(text) == 0 || text[0] != '{' {
+		var weight *int
+		if err := json.Unmarshal(text, &weight); err != nil || weight == nil {
+			return fmt.Errorf("bad canary step %s: expected %s", text, stepForms)
+		}
+		*s = Step{SetWeight: weight}
+		return nil
+	}
+	var out plain // not *s: a list that is decoded over a default's keeps its elements' fields
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&out); err != nil {
+		return fmt.Errorf("bad canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
+	}
+	if Step(out).count() != 1 {
+		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, manifest.StepKinds)
+	}
+	*s = Step(out)
+	return nil
+}
+
+func (s *Step) short(word string) error {
+	if passed, ok := passedByName(word); ok {
+		*s = Step{Passed: passed}
+		return nil
+	}
+	kind, length, _ := strings.Cut(word, " ")
+	if kind != "pause" || strings.HasSuffix(word, " ") {
+		return fmt.Errorf("bad canary step %q: expected %s", word, stepForms)
+	}
+	switch length {
+	case "":
+		*s = PauseFor(time.Second)
+	case "forever":
+		*s = Step{Pause: &Pause{}}
+	default:
+		var l Length
+		if err := l.UnmarshalJSON([]byte(strconv.Quote(length))); err != nil || l.Duration == 0 {
+			return fmt.Errorf("bad canary step %q: expected a duration above 0, such as \"2s\", not %q", word, length)
+		}
+		*s = PauseFor(l.Std())
+	}
+	return nil
+}
+
+func (s Step) count() int {
+	n := 0
+	for _, set := range []bool{
+		s.SetWeight != nil, s.Pause != nil, s.SetCanaryScale != nil,
+		s.Analysis != nil, s.Experiment != nil, s.SetHeaderRoute != nil, s.SetMirrorRoute != nil, s.Plugin != nil,
+	} {
+		if set {
+			n++
+		}
+	}
+	return n
+}
+
+// maxSteps limits the canary steps: the time to simulate them grows faster than their number.
+const maxSteps = 500
+
+// CheckLength returns an error about field if there are too many steps to simulate.
+func (s Steps) CheckLength(field string) error {
+	if len(s) > maxSteps {
+		return scenario.Refuse(field, "%d steps exceed the limit of %d", len(s), maxSteps)
+	}
+	return nil
+}
+
+// Check follows the controller's own validation: weights of 0 to 100, in any
+// order, and no negative numbers (pkg/apis/rollouts/validation/validation.go:309-339, v1.8.2).
+func (s Steps) Check() error {
+	if err := s.CheckLength("steps"); err != nil {
+		return err
+	}
+	for i, step := range s {
+		field := fmt.Sprintf("steps[%d]", i)
+		if w := step.SetWeight; w != nil && (*w < 0 || *w > 100) {
+			return scenario.Refuse(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
+		}
+		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.Std()%time.Second != 0 {
+			return scenario.Refuse(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in", p.Duration)
+		}
+		if c := step.SetCanaryScale; c != nil {
+			if c.Weight != nil && (*c.Weight < 0 || *c.Weight > 100) {
+				return scenario.Refuse(field+".setCanaryScale.weight", "%d is no weight, expected 0 to 100", *c.Weight)
+			}
+			if c.Replicas != nil && *c.Replicas < 0 {
+				return scenario.Refuse(field+".setCanaryScale.replicas", "%d is negative", *c.Replicas)
+			}
+		}
+	}
+	return nil
+}
+
+// String is the short form: "5, pause 1s, 100".
+func (s Steps) String() string {
+	parts := make([]string, len(s))
+	for i, step := range s {
+		parts[i] = step.String()
+	}
+	return "[" + strings.Join(parts, ", ") + "]"
+}
+
+// String is the short form.
+func (s Step) String() string {
+	switch {
+	case s.SetWeight != nil:
+		return fmt.Sprint(*s.SetWeight)
+	case s.Pause != nil && s.Pause.Duration != nil:
+		return "pause " + s.Pause.Duration.String()
+	case s.Pause != nil:
+		return "pause forever"
+	case s.kind() != "":
+		return s.kind()
+	}
+	text, _ := json.Marshal(s.SetCanaryScale)
+	return "scale " + string(text)
+}
+
+// Endless are the steps with pauses that somebody promotes in the place of timed ones, and
+// what there is to say about that.
+func (s Steps) Endless() (Steps, []string) {
+	out := slices.Clone(s)
+	var notes []string
+	for i, step := range s {
+		if step.Pause != nil && step.Pause.Duration != nil {
+			out[i] = Step{Pause: &Pause{}}
+			notes = []string{"pauses with an end are promoted in place of being waited for"}
+		}
+	}
+	return out, notes
+}
+
+// Model is the steps as the model knows them.
+func (s Steps) Model() []rollouts.Step {
+	var out []rollouts.Step
+	for _, step := range s.played() {
+		out = append(out, step.model())
+	}
+	return out
+}
+
+func (s Step) model() rollouts.Step {
+	switch {
+	case s.SetWeight != nil:
+		return rollouts.SetWeight(*s.SetWeight)
+	case s.Pause != nil && s.Pause.Duration != nil:
+		return rollouts.PauseFor(int(s.Pause.Duration.Std() / time.Second))
+	case s.Pause != nil:
+		return rollouts.PauseForever()
+	}
+	c := s.SetCanaryScale
+	return rollouts.Step{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight, MatchTrafficWeight: c.MatchTrafficWeight}}
+}

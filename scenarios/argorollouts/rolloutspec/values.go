@@ -1,0 +1,213 @@
+package rolloutspec
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// A value is what the manifest says of a parameter, and where. One that is not set there is
+// the default of Argo Rollouts.
+type value struct {
+	path string
+	of   any
+	set  bool
+	// note is what to say where the value is used.
+	note string
+}
+
+func at(path string, of any, set bool) value { return value{path: path, of: of, set: set} }
+
+// Defaults of Argo Rollouts: utils/defaults/defaults.go:28, :30 and :32 (v1.8.2).
+const (
+	scaleDownDelay   = 30
+	abortDelay       = 30
+	progressDeadline = 600
+)
+
+// suits refuses what the model cannot follow.
+func (r *reading) suits(itself bool) error {
+	canary := r.typed.Spec.Strategy.Canary
+	if canary == nil {
+		return nil
+	}
+	const at = "spec.strategy.canary."
+	routing := canary.TrafficRouting
+	if canary.PingPong != nil && (!itself || routing == nil || routing.Istio == nil || routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
+		return errors.New(at + "pingPong: the model knows Services that take turns with Istio only, behind one VirtualService and without other Services, and only in scenario rollout")
+	}
+	if routing == nil {
+		return nil
+	}
+	routers := manifest.Routers(r.from)
+	switch {
+	case r.router() == "":
+		return fmt.Errorf(at+"trafficRouting%s: that is no router which Argo Rollouts knows, so no weight would ever be written", strings.Join(append([]string{""}, routers...), "."))
+	case len(routers) > 1:
+		return fmt.Errorf(at+"trafficRouting has %s: the model knows one router at a time", strings.Join(routers, " and "))
+	case routing.MaxTrafficWeight != nil && *routing.MaxTrafficWeight != 100:
+		return fmt.Errorf(at+"trafficRouting.maxTrafficWeight: the model counts weights in percent, not of %d", *routing.MaxTrafficWeight)
+	case routing.Istio == nil && (canary.CanaryService == "" || canary.StableService == ""):
+		return errors.New(at + "canaryService and stableService: one is missing, and without Istio the controller wants both")
+	case routing.Istio != nil:
+		return r.suitsIstio(routing.Istio)
+	}
+	return nil
+}
+
+func (r *reading) suitsIstio(istio *v1alpha1.IstioTrafficRouting) error {
+	const at = "spec.strategy.canary.trafficRouting.istio"
+	services := VirtualServices(istio)
+	switch canary := r.typed.Spec.Strategy.Canary; {
+	case len(services) == 0:
+		return errors.New(at + ": names no VirtualService")
+	case len(services) > 2:
+		return fmt.Errorf(at+".virtualServices: the model knows two at most, not %d", len(services))
+	case istio.DestinationRule == nil && canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
+		return errors.New(at + ": has neither a destinationRule, nor are canaryService and stableService there to tell the versions apart by")
+	}
+	for _, vs := range services {
+		if len(vs.Routes) == 0 && len(vs.TLSRoutes)+len(vs.TCPRoutes) > 0 {
+			return fmt.Errorf(at+": the model knows HTTP routes only, and VirtualService %s has others", vs.Name)
+		}
+	}
+	return nil
+}
+
+// VirtualServices are those that are named, one or several.
+func VirtualServices(istio *v1alpha1.IstioTrafficRouting) []v1alpha1.IstioVirtualService {
+	if istio.VirtualService != nil {
+		return []v1alpha1.IstioVirtualService{*istio.VirtualService}
+	}
+	return istio.VirtualServices
+}
+
+// router is the traffic router that the controller finds, "" if it finds none.
+func (r *reading) router() string {
+	t := r.typed.Spec.Strategy.Canary.TrafficRouting
+	switch {
+	case t.Istio != nil:
+		return "istio"
+	case t.Nginx != nil:
+		return "nginx"
+	case t.ALB != nil:
+		return "alb"
+	case t.SMI != nil:
+		return "smi"
+	case t.Ambassador != nil:
+		return "ambassador"
+	case t.AppMesh != nil:
+		return "appMesh"
+	case t.Traefik != nil:
+		return "traefik"
+	case t.Apisix != nil:
+		return "apisix"
+	case len(t.Plugins) > 0:
+		return "plugins"
+	}
+	return ""
+}
+
+// values are what the manifest says of parameters, by their names in all scenarios.
+func (r *reading) values() map[string]value {
+	spec := r.typed.Spec
+	out := map[string]value{
+		"replicas":                r.replicas(),
+		"progressDeadlineSeconds": at("spec.progressDeadlineSeconds", or(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
+		"progressDeadlineAbort":   at("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
+		"rollbackWindow":          at("spec.rollbackWindow", 0, false),
+	}
+	if spec.RollbackWindow != nil {
+		out["rollbackWindow"] = at("spec.rollbackWindow.revisions", spec.RollbackWindow.Revisions, true)
+	}
+	if spec.Strategy.BlueGreen != nil {
+		r.blueGreen(out, *spec.Strategy.BlueGreen)
+	} else {
+		r.canary(out, *spec.Strategy.Canary)
+	}
+	return out
+}
+
+func (r *reading) canary(out map[string]value, canary v1alpha1.CanaryStrategy) {
+	put := func(name string, v any, set bool) { out[name] = at("spec.strategy.canary."+name, v, set) }
+	steps := canary.Steps
+	if steps == nil {
+		steps = []v1alpha1.CanaryStep{}
+	}
+	put("steps", steps, len(steps) > 0)
+	put("minPodsPerReplicaSet", or(canary.MinPodsPerReplicaSet, 0), canary.MinPodsPerReplicaSet != nil)
+	put("dynamicStableScale", canary.DynamicStableScale, canary.DynamicStableScale)
+	put("scaleDownDelaySeconds", or(canary.ScaleDownDelaySeconds, scaleDownDelay), canary.ScaleDownDelaySeconds != nil)
+	put("abortScaleDownDelaySeconds", or(canary.AbortScaleDownDelaySeconds, -1), canary.AbortScaleDownDelaySeconds != nil)
+	if t := canary.ReplicaProgressThreshold; t != nil {
+		out["threshold"] = at("spec.strategy.canary.replicaProgressThreshold.type", map[v1alpha1.ProgressType]string{
+			v1alpha1.ProgressTypePods: "pods", v1alpha1.ProgressTypePercentage: "percent",
+		}[t.Type], true)
+		out["enough"] = at("spec.strategy.canary.replicaProgressThreshold.value", t.Value, true)
+	}
+	routing := rollouts.RoutingServices
+	switch {
+	case canary.TrafficRouting == nil:
+		routing = rollouts.RoutingNone
+	case canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
+		routing = rollouts.RoutingSubsets
+	}
+	out["routing"] = at("spec.strategy.canary.trafficRouting", routing, canary.TrafficRouting != nil)
+}
+
+func (r *reading) blueGreen(out map[string]value, blue v1alpha1.BlueGreenStrategy) {
+	put := func(name string, v any, set bool) { out[name] = at("spec.strategy.blueGreen."+name, v, set) }
+	put("previewReplicaCount", or(blue.PreviewReplicaCount, 0), blue.PreviewReplicaCount != nil)
+	put("scaleDownDelaySeconds", or(blue.ScaleDownDelaySeconds, scaleDownDelay), blue.ScaleDownDelaySeconds != nil)
+	put("abortScaleDownDelaySeconds", or(blue.AbortScaleDownDelaySeconds, abortDelay), blue.AbortScaleDownDelaySeconds != nil)
+	approval := "none"
+	switch {
+	case blue.AutoPromotionEnabled != nil && !*blue.AutoPromotionEnabled:
+		approval = "by-hand"
+	case blue.AutoPromotionSeconds > 0:
+		approval = "seconds"
+		put("autoPromotionSeconds", blue.AutoPromotionSeconds, true)
+	}
+	out["approval"] = at("spec.strategy.blueGreen.autoPromotionEnabled", approval, blue.AutoPromotionEnabled != nil)
+}
+
+func or(n *int32, fallback int) int {
+	if n == nil {
+		return fallback
+	}
+	return int(*n)
+}
+
+// replicas are those of the manifest, or the most that an autoscaler beside it allows: a
+// version's first pods are the fewer of them, the more there are.
+func (r *reading) replicas() value {
+	if by := r.fleet.Scaler(r.from); by != nil {
+		called := by.GetKind() + " " + by.GetName()
+		return value{path: by.MostAt + " of " + called, of: by.Most, set: true,
+			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.Most, called)}
+	}
+	out := value{path: "spec.replicas", of: or(r.typed.Spec.Replicas, 1), set: true}
+	if r.typed.Spec.Replicas == nil {
+		out.note = "spec.replicas is not set, which is 1"
+	}
+	return out
+}
+
+// bounded is a value as the scenario takes it: a delay that it does not is made shorter or
+// longer, which changes how long things take and nothing else.
+func (r *reading) bounded(p scenario.Param, v value) any {
+	var low, high int
+	n, isNumber := v.of.(int)
+	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") || low <= n && n <= high {
+		return v.of
+	}
+	got := min(max(n, low), high)
+	r.note("%s is %d in place of %d", v.path, got, n)
+	return got
+}

@@ -1,0 +1,184 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"golang.org/x/mod/semver"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+type fields = map[string]any
+
+// Act does what the move of a stop says, and waits for nothing that follows.
+func (s *Script) Act(ctx context.Context, stop rollouts.Stop) error {
+	defer func() { s.before, s.made = stop.Row, s.Stage.Clock.Now() }()
+	if err := s.ready(ctx, stop.Move); err != nil {
+		return err
+	}
+	if s.Instead != nil {
+		return s.Instead(ctx, stop)
+	}
+	return s.Send(ctx, stop.Move)
+}
+
+// ready tells simulated pods what a move means for them.
+func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
+	pods := s.Stage.Readiness
+	if pods == nil || mv.Act == rollouts.ActElapse || mv.Act == rollouts.ActNone {
+		return nil
+	}
+	for _, v := range s.Versions {
+		if mv.Act == rollouts.ActRestart || s.Ramp > 0 && (mv.Act != rollouts.ActReady || v != mv.Version) {
+			pods.Freeze(v)
+		}
+	}
+	if mv.Act != rollouts.ActReady {
+		return nil
+	}
+	defer pods.Hold(mv.Version, mv.Count)
+	if left := s.Ramp - s.Stage.Clock.Since(s.made); left > 0 && mv.Count == s.before.Available[mv.Version]+1 {
+		return s.Stage.Pass(ctx, left)
+	}
+	return nil
+}
+
+// Send makes what of a move is written to the cluster, or done to the controller.
+func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
+	ro := &v1alpha1.Rollout{ObjectMeta: metav1.ObjectMeta{Namespace: s.Stage.Namespace, Name: s.names().rollout}}
+	switch mv.Act {
+	case rollouts.ActNone, rollouts.ActReady, rollouts.ActElapse:
+		return nil
+	case rollouts.ActDeploy:
+		return s.deploy(ctx, ro, mv.Version)
+	case rollouts.ActSteps:
+		return s.patch(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": StepsOf(mv.Steps)}}})
+	case rollouts.ActReplicas:
+		return s.patch(ctx, ro, fields{"replicas": mv.Count})
+	case rollouts.ActWeight:
+		return s.editWeight(ctx, mv.Count)
+	case rollouts.ActPass:
+		return s.endAnalyses(ctx, `{"spec":{"terminate":true}}`) // one without a measurement is successful then
+	case rollouts.ActFail:
+		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"the script says so"}}`)
+	case rollouts.ActRestart:
+		return s.patch(ctx, ro, fields{"restartAt": metav1.NewTime(s.Stage.Clock.Now())})
+	case rollouts.ActUnpin:
+		return s.unpin(ctx, ro)
+	case rollouts.ActStop:
+		return s.Stage.Controller.Stop(ctx)
+	case rollouts.ActKill:
+		return s.Stage.Controller.Kill(ctx)
+	case rollouts.ActController:
+		if err := s.Stage.Controller.Stop(ctx); err != nil {
+			return err
+		}
+		s.running = cmp.Or(mv.Version, s.running)
+		return s.Stage.Controller.Start(ctx, s.running)
+	}
+	return s.command(ctx, ro, mv)
+}
+
+// command patches the Rollout by what it is now.
+func (s *Script) command(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.Move) error {
+	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
+		return fmt.Errorf("the Rollout is not there: %w", err)
+	}
+	if mv.Act == rollouts.ActEdit {
+		before := ro.DeepCopy()
+		specify(&ro.Spec, *mv.Spec)
+		return s.Stage.Client.Patch(ctx, ro, client.MergeFrom(before))
+	}
+	c := argorollouts.CommandsOf(s.Stage.Client, scenario.ModelVersion(s.running))
+	return map[rollouts.Act]func(context.Context, *v1alpha1.Rollout) error{
+		rollouts.ActPromote: c.Promote, rollouts.ActPromoteFull: c.PromoteFull, rollouts.ActSkipStep: c.SkipStep,
+		rollouts.ActSkipAll: c.SkipAllSteps, rollouts.ActAbort: c.Abort, rollouts.ActRetry: c.Retry,
+	}[mv.Act](ctx, ro)
+}
+
+func (s *Script) deploy(ctx context.Context, o client.Object, version string) error {
+	if s.Own != nil && s.Own.Workload != nil {
+		o = s.Own.Deployment()
+	}
+	if s.created {
+		return s.patch(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
+	}
+	newest := s.running
+	for _, stop := range s.Stops { // the CRDs of later releases, before anything is there
+		if mv := stop.Move; mv.Act == rollouts.ActController && Newer(mv.Version, newest) {
+			newest = mv.Version
+			if err := s.Stage.Install(ctx, newest); err != nil {
+				return err
+			}
+		}
+	}
+	s.created = true
+	return s.create(ctx, s.Stage)
+}
+
+// Newer says whether version a is a later release than b.
+func Newer(a, b string) bool {
+	return semver.Compare(scenario.ModelVersion(a), scenario.ModelVersion(b)) > 0
+}
+
+func (s *Script) patch(ctx context.Context, o client.Object, spec fields) error {
+	body, err := json.Marshal(fields{"spec": spec})
+	if err != nil {
+		return err
+	}
+	o.SetNamespace(s.Stage.Namespace)
+	if err := s.Stage.Client.Patch(ctx, o, client.RawPatch(types.MergePatchType, body)); err != nil {
+		return fmt.Errorf("patching %s with %s: %w", o.GetName(), body, err)
+	}
+	return nil
+}
+
+// editWeight writes the weights of manifests/rollback/services.yaml as somebody beside the controller.
+func (s *Script) editWeight(ctx context.Context, weight int) error {
+	const set = `{"op":"add","path":"/spec/http/1/route/%d/weight","value":%d}`
+	vs := istio("VirtualService", Name, nil)
+	vs.SetNamespace(s.Stage.Namespace)
+	return s.Stage.Client.Patch(ctx, vs, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
+}
+
+// unpin takes the hash out of the selector of the stable or active Service. That wakes no
+// controller (service/service.go:169, v1.8.2), so an annotation does, when its watch has had time.
+func (s *Script) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
+	name := cmp.Or(s.names().active, s.names().stable)
+	if now := s.now(); pingIsStable(&now.rollout) {
+		name = s.names().canary
+	}
+	err := s.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
+	if err := cmp.Or(err, s.Stage.Still(ctx, Rollouts, settled, restLimit)); err != nil {
+		return err
+	}
+	return s.Stage.Client.Patch(ctx, ro, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
+}
+
+// endAnalyses patches every analysis that runs.
+func (s *Script) endAnalyses(ctx context.Context, patch string) error {
+	runs := &v1alpha1.AnalysisRunList{}
+	if err := s.Stage.Client.List(ctx, runs, client.InNamespace(s.Stage.Namespace)); err != nil {
+		return fmt.Errorf("listing the analyses: %w", err)
+	}
+	for _, run := range runs.Items {
+		if run.Status.Phase.Completed() {
+			continue
+		}
+		if err := s.Stage.Client.Patch(ctx, &run, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
+			return fmt.Errorf("ending analysis %s: %w", run.Name, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+package runner
+
+import (
+	"cmp"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/e2e-framework/klient/k8s"
+
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// own is somebody's own Rollout at v1, and what it refers to.
+func (p *Plan) own() (*v1alpha1.Rollout, []k8s.Object) {
+	ro, workload := p.Own.Object(), p.Own.Deployment()
+	if workload == nil {
+		ro.Spec.Template.Labels = versioned(ro.Spec.Template.Labels)
+		return ro, p.surroundings(ro.Spec.Selector)
+	}
+	// That has the template: an empty one is no valid one.
+	ro.Spec.TemplateResolvedFromRef, ro.Spec.SelectorResolvedFromRef = true, ro.Spec.Selector == nil
+	workload.Spec.Template.Labels = versioned(workload.Spec.Template.Labels)
+	return ro, append(p.surroundings(cmp.Or(ro.Spec.Selector, workload.Spec.Selector)), workload)
+}
+
+func versioned(set labels.Set) labels.Set {
+	return labels.Merge(set, labels.Set{driver.VersionLabel: V1})
+}
+
+// surroundings are what somebody's own Rollout refers to: it gets objects of the names
+// that it gives, which lead to the versions as the controller wants them to.
+func (p *Plan) surroundings(pods *metav1.LabelSelector) (out []k8s.Object) {
+	names := p.names()
+	for _, name := range []string{names.active, names.preview, names.stable, names.canary} {
+		if name != "" {
+			out = append(out, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.ServiceSpec{
+				Selector: pods.MatchLabels, Ports: []corev1.ServicePort{{Port: 80}},
+			}})
+		}
+	}
+	if names.destinationRule != "" {
+		out = append(out, istio("DestinationRule", names.destinationRule, fields{
+			"host": names.rollout, "subsets": []any{fields{"name": names.stableSubset}, fields{"name": names.canarySubset}},
+		}))
+	}
+	for _, name := range []string{names.virtualService, names.second} {
+		if name != "" {
+			out = append(out, istio("VirtualService", name, fields{"hosts": []any{names.rollout}, "http": []any{names.http()}}))
+		}
+	}
+	if names.ingress != "" {
+		out = append(out, names.ingressTo())
+	}
+	return out
+}
+
+func istio(kind, name string, spec fields) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: fields{
+		"apiVersion": "networking.istio.io/v1alpha3", "kind": kind, "metadata": fields{"name": name}, "spec": spec,
+	}}
+}
+
+// http is the route between the versions.
+func (n names) http() fields {
+	stable, canary := fields{"host": n.stable}, fields{"host": n.canary}
+	if n.destinationRule != "" {
+		stable = fields{"host": n.rollout, "subset": n.stableSubset}
+		canary = fields{"host": n.rollout, "subset": n.canarySubset}
+	}
+	out := fields{"route": []any{
+		fields{"destination": stable, "weight": int64(100)}, fields{"destination": canary, "weight": int64(0)},
+	}}
+	if n.route != "" {
+		out["name"] = n.route
+	}
+	return out
+}
+
+// ingressTo leads to the stable Service; the controller makes that of the canary.
+func (n names) ingressTo() *networkingv1.Ingress {
+	backend := networkingv1.IngressBackend{Service: &networkingv1.IngressServiceBackend{Name: n.stable, Port: networkingv1.ServiceBackendPort{Number: 80}}}
+	path := networkingv1.HTTPIngressPath{Path: "/", PathType: new(networkingv1.PathTypePrefix), Backend: backend}
+	return &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: n.ingress}, Spec: networkingv1.IngressSpec{
+		IngressClassName: new("nginx"),
+		Rules: []networkingv1.IngressRule{{IngressRuleValue: networkingv1.IngressRuleValue{
+			HTTP: &networkingv1.HTTPIngressRuleValue{Paths: []networkingv1.HTTPIngressPath{path}},
+		}}},
+	}}
+}

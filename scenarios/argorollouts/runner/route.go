@@ -1,0 +1,114 @@
+package runner
+
+import (
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+)
+
+// names are those of the objects that a Rollout's traffic goes by.
+type names struct {
+	rollout                    string
+	active, preview            string
+	canary, stable             string
+	virtualService, second     string
+	route                      string
+	destinationRule            string
+	canarySubset, stableSubset string
+	// ingress is there where no VirtualService has the weight.
+	ingress string
+}
+
+// names are those in manifests/, or those of somebody's own Rollout.
+func (p *Plan) names() names {
+	if p.named == nil {
+		p.named = new(p.name())
+	}
+	return *p.named
+}
+
+func (p *Plan) name() names {
+	out, strategy := names{rollout: Name, route: Route}, p.strategy()
+	if p.Own != nil {
+		out.rollout, out.route = p.Own.Object().Name, p.OnlyRoute
+	}
+	if b := strategy.BlueGreen; b != nil {
+		out.active, out.preview = b.ActiveService, b.PreviewService
+		return out
+	}
+	c := strategy.Canary
+	out.canary, out.stable = c.CanaryService, c.StableService
+	if c.PingPong != nil { // at first
+		out.canary, out.stable = c.PingPong.PingService, c.PingPong.PongService
+	}
+	if c.TrafficRouting == nil {
+		return out
+	}
+	if nginx := c.TrafficRouting.Nginx; nginx != nil {
+		out.ingress = nginx.StableIngress
+		return out
+	}
+	istio := c.TrafficRouting.Istio
+	services := rolloutspec.VirtualServices(istio)
+	out.virtualService = services[0].Name
+	if len(services[0].Routes) > 0 {
+		out.route = services[0].Routes[0]
+	}
+	if len(services) > 1 {
+		out.second = services[1].Name
+	}
+	if rule := istio.DestinationRule; rule != nil {
+		out.destinationRule, out.canarySubset, out.stableSubset = rule.Name, rule.CanarySubsetName, rule.StableSubsetName
+	}
+	return out
+}
+
+// Route reads where the traffic leads off the objects that it goes by. Each gives all
+// objects of a resource, and version the name of a hash's version. Of a router that is not among
+// them the Rollout's status tells.
+func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
+	names, noted := p.names(), w.Status.Weights
+	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
+		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
+	}
+	each(Services, func(v *series.View) {
+		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService, names.active: &w.ActiveService, names.preview: &w.PreviewService}
+		if s := of[v.Metadata.Name]; s != nil {
+			_, managed := v.Metadata.Annotations[v1alpha1.ManagedByRolloutsKey]
+			*s = rollouts.Service{Selector: version(selected(v)), Managed: managed}
+		}
+	})
+	each(VirtualServices, func(v *series.View) {
+		weight, ok := p.WeightIn(v.Metadata.Name)(v)
+		switch {
+		case ok && v.Metadata.Name == names.virtualService:
+			w.Weight, w.Header = int(weight.Num), hasHeader(v)
+		case ok && v.Metadata.Name == names.second:
+			w.Second = int(weight.Num)
+		}
+	})
+	each(DestinationRules, func(v *series.View) {
+		if v.Metadata.Name == names.destinationRule {
+			canary, _ := inSubset(v, names.canarySubset)
+			stable, _ := inSubset(v, names.stableSubset)
+			w.Subsets = rollouts.Subsets{Canary: version(canary), Stable: version(stable)}
+		}
+	})
+}
+
+// RouteOf is the name of the VirtualService's route where the Rollout names none. Routes
+// that the controller makes itself come before it.
+func (p *Plan) RouteOf(each func(resource string, yield func(*series.View))) string {
+	names, out := p.names(), ""
+	if names.virtualService == "" || names.route != "" {
+		return ""
+	}
+	each(VirtualServices, func(v *series.View) {
+		if n := len(v.Spec.HTTP); n > 0 && v.Metadata.Name == names.virtualService {
+			out = v.Spec.HTTP[n-1].Name
+		}
+	})
+	return out
+}

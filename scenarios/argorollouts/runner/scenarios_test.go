@@ -1,0 +1,230 @@
+package runner_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/scenariotest"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/scenarios"
+)
+
+// versions has one release of each group that the model tells apart; no group covers unread.
+var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
+
+const unread = "v1.99.0"
+
+// changes stand for the versions where the controller is replaced.
+var changes = map[string]string{
+	"v1.7.2": "from: v1.7.2, to: v1.8.2", "v1.8.2": "from: v1.9.2, to: v1.9.2", "v1.8.3": "from: v1.9.2, to: v1.8.3",
+	"v1.9.2": "from: v1.8.3, to: v1.9.2", "v1.10.1": "from: v1.9.2, to: v1.10.1", unread: "to: " + unread,
+}
+
+// eachScenario is a subtest for each that has cells.
+func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
+	t.Parallel()
+	for name := range cells {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, err := scenarios.Get(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			test(t, s)
+		})
+	}
+}
+
+// input is a scenario's defaults with parameters changed, as a drill changes them.
+func input(t testing.TB, s scenario.Scenario, version string, params ...string) scenario.Input {
+	t.Helper()
+	in := scenario.Input{Params: s.Defaults(), On: cluster.Offered(cluster.Embedded), Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
+	if s.Name() == "upgrade-mid-flight" {
+		params = append([]string{changes[version]}, params...)
+	}
+	for _, text := range params {
+		doc, err := strictyaml.Parse("params", []byte("{"+text+"}"))
+		if err == nil {
+			err = doc.Decode(in.Params)
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+	}
+	return in
+}
+
+// predict is the answer key of what is accepted.
+func predict(t testing.TB, s scenario.Scenario, in scenario.Input) judge.Prediction {
+	t.Helper()
+	key, err := s.Predict(in)
+	if refusal := s.Check(in.Params, in.Versions); err != nil || refusal != nil {
+		t.Fatalf("%+v: %v, %v", in.Params, refusal, err)
+	}
+	return key
+}
+
+// text is what is predicted, without its basis.
+func text(p judge.Prediction) string {
+	var b strings.Builder
+	for _, c := range p.Claims {
+		fmt.Fprintf(&b, "    %-12s %s\n", c.ID, c.Check.Predicted())
+	}
+	for _, g := range p.Guards {
+		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.Expected)
+	}
+	return b.String()
+}
+
+// TestAnswersMatchTheirGoldenFiles: what each cell predicts, with the versions that predict the
+// same beside each other, and what is said of parameters that are refused.
+func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
+	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
+		var b strings.Builder
+		for _, cell := range cells[s.Name()] {
+			keys, of := []string{}, map[string][]string{}
+			for _, version := range versions {
+				key := text(predict(t, s, input(t, s, version, cell)))
+				if of[key] = append(of[key], version); len(of[key]) == 1 {
+					keys = append(keys, key)
+				}
+			}
+			fmt.Fprintf(&b, "{%s}\n", cell)
+			for _, key := range keys {
+				fmt.Fprintf(&b, "  %s\n%s", strings.Join(of[key], " "), key)
+			}
+		}
+		for _, cell := range refused[s.Name()] {
+			in := input(t, s, "v1.8.2", cell)
+			err := s.Check(in.Params, in.Versions)
+			if fmt.Fprintf(&b, "{%s}\n  refused: %v\n", cell, err); err == nil {
+				t.Errorf("%s is accepted", cell)
+			}
+		}
+		golden.Check(t, s.Name()+".golden", []byte(b.String()))
+	})
+}
+
+// TestKeysAreSound: they read defined series only, each claim has its basis, and
+// parameters as a recording has them lead to the same key.
+func TestKeysAreSound(t *testing.T) {
+	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
+		for _, cell := range cells[s.Name()] {
+			for _, version := range append([]string{unread}, versions...) {
+				in, name := input(t, s, version, cell), cell+" on "+version
+				key := predict(t, s, in)
+				scenariotest.ReadsDefinedSeries(t, name, key)
+				scenariotest.HasBasis(t, name, key)
+				written, err := json.Marshal(in.Params)
+				if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
+					t.Errorf("%s: written and read again it predicts otherwise (%v)", name, err)
+				}
+			}
+		}
+	})
+}
+
+// TestWhatIsAcceptedCanBeJudged crosses cells with each other, and with sizes and steps.
+func TestWhatIsAcceptedCanBeJudged(t *testing.T) {
+	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
+		rapid.Check(t, func(rt *rapid.T) {
+			params := rapid.SliceOfN(rapid.SampledFrom(cells[s.Name()]), 1, 3).Draw(rt, "cells")
+			if s.Name() != "blue-green" && rapid.Bool().Draw(rt, "other steps") {
+				step := rapid.SampledFrom([]string{"0", "10", "50", "100", "pause", "pause forever", "{setCanaryScale: {replicas: 3}}", "{setCanaryScale: {matchTrafficWeight: true}}"})
+				params = append(params, fmt.Sprintf("minPodsPerReplicaSet: %d, steps: [%s]", rapid.IntRange(0, 4).Draw(rt, "minPods"), strings.Join(rapid.SliceOfN(step, 0, 5).Draw(rt, "steps"), ", ")))
+			}
+			in := input(t, s, rapid.SampledFrom(versions).Draw(rt, "version"), append(params, fmt.Sprint("replicas: ", 12-rapid.IntRange(0, 12).Draw(rt, "fewer")))...)
+			if s.Check(in.Params, in.Versions) != nil {
+				return
+			}
+			seen := map[string]bool{}
+			for _, leg := range planOf(in).Legs() {
+				if seen[leg.Title] {
+					rt.Fatalf("two steps %q", leg.Title)
+				}
+				seen[leg.Title] = true
+			}
+			scenariotest.ReadsDefinedSeries(t, fmt.Sprint(params), predict(t, s, in))
+		})
+	})
+}
+
+// TestAGuardHasOneUnit: by its own name it is the same in every scenario, and other names keep
+// their meaning.
+func TestAGuardHasOneUnit(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ scenario, params, limited, want string }{
+		{"canary-abort", "stableMissing: 8", "", "overload 5, missing 30, nowhere 0"},
+		{"canary-abort", "stableMissing: 8", "missing-percent to-nobody", "overload 5, missing-percent 30, to-nobody 0"},
+		{"canary-abort", "stableMissing: 8", "missing missing-percent", "overload 5, missing 30, nowhere 0, missing-percent 30"},
+		{"rollout", "script: [lose 3 stable]", "missing-percent", "overload 1.43, missing 3, to-nobody 0, missing-percent 30"},
+		{"rollout", "routing: none, script: [lose 10 stable]", "missing-pods", "overload 10, missing-pods 10, to-nobody 100"},
+		{"rollback-window", "", "canary-overload missing-pods", "canary-overload 20, missing-pods 19"},
+	} {
+		s, _ := scenarios.Get(c.scenario)
+		in := input(t, s, "v1.8.2", c.params)
+		in.Guards = map[string]float64{}
+		for name := range strings.FieldsSeq(c.limited) {
+			in.Guards[name] = 1
+		}
+		key, got := predict(t, s, in), []string{}
+		for _, g := range key.Guards {
+			got = append(got, fmt.Sprintf("%s %.3g", g.ID, *g.Expected))
+		}
+		if scenariotest.ReadsDefinedSeries(t, c.scenario, key); strings.Join(got, ", ") != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestNotesSayWhatAScriptComesTo(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("rollout")
+	for script, want := range map[string]string{
+		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
+		"update, promote full, abort":                        "as the update is over; `update, until ",
+		"update, analysis fails":                             "no analysis runs then",
+	} {
+		if notes := predict(t, s, input(t, s, "v1.8.2", "script: ["+script+"]")).Notes; !strings.Contains(strings.Join(notes, "; "), want) {
+			t.Errorf("%s: %q", script, notes)
+		}
+	}
+}
+
+func TestABlueGreenRollbackThatIsStuckIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("blue-green")
+	for params, stuck := range map[string]bool{"course: rollback, rollbackWindow: 3": true, "course: rollback": false, "course: rollback-early": false} {
+		if notes := predict(t, s, input(t, s, "v1.8.2", params)).Notes; strings.Contains(strings.Join(notes, "; "), "is stuck") != stuck {
+			t.Errorf("%s: %q", params, notes)
+		}
+	}
+}
+
+func TestTheMetricsStubIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("canary-autoscaled")
+	if notes := predict(t, s, input(t, s, "v1.9.2")).Notes; !strings.Contains(strings.Join(notes, "; "), "stub") {
+		t.Errorf("notes %q", notes)
+	}
+}
+
+func TestAnUpdateBlockedByAStaleAnnotationIsNoted(t *testing.T) {
+	t.Parallel()
+	s, _ := scenarios.Get("rollout")
+	const params = "replicas: 4, scaleDownDelaySeconds: 3600, steps: [50, pause forever], script: [update, promote, scale 6, update]"
+	for _, version := range versions {
+		notes := predict(t, s, input(t, s, version, params)).Notes
+		if strings.Contains(strings.Join(notes, "; "), "the update is stuck: v3 does not start") != (version == "v1.7.2") {
+			t.Errorf("%s: notes %q", version, notes)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package runner
+
+import (
+	"fmt"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Series of a Rollout's status alone.
+const (
+	Noted = "noted-weight" // the canary weight as the controller notes it
+	Lacks = "canary-lacks" // 1 while the canary has some of its pods and not all
+)
+
+// Short claims the greatest weight of a version that comes while it lacks pods. It is read
+// off the Rollout's status: a pass decides over the weight and counts pods by one look at
+// the cluster, so no pod that became ready between two looks can make it wrong. Where the
+// controller never saw such a state, nothing is told.
+func (p *Plan) Short() ([]judge.Claim, []series.Definition) {
+	if p.blueGreen() || p.Basic() || p.Spec.DynamicStableScale {
+		return nil, nil
+	}
+	var claims []judge.Claim
+	legs := p.Legs()
+	for i, leg := range legs {
+		weight, seen := 0, false
+		for _, r := range leg.Rows {
+			if n := r.Available[r.Current]; r.Stable != r.Current && !r.Abort && 0 < n && n < r.Replicas {
+				weight, seen = max(weight, r.Noted), true
+			}
+		}
+		if !seen {
+			continue
+		}
+		in := During(leg.Title)
+		if i == len(legs)-1 {
+			in.To = StepQuiet
+		}
+		claims = append(claims, p.Claim(nth("exposure", len(claims)+1), fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", leg.Title),
+			judge.Extremum{Of: Noted, While: Is(Lacks, judge.Equal, 1), Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
+	}
+	if claims == nil {
+		return nil, nil
+	}
+	return claims, []series.Definition{
+		StatusWeight(Noted),
+		OfRollout(Lacks, "1 while the status counts some of the canary's pods beside those of a full stable version, and not all", func(v *series.View) (series.Value, bool) {
+			if v.Spec.Replicas == nil {
+				return series.Value{}, false
+			}
+			canary := v.Status.AvailableReplicas - *v.Spec.Replicas
+			return Truth(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
+		}),
+	}
+}

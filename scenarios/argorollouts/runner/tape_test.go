@@ -1,0 +1,188 @@
+package runner_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recordingtest"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+type obj = map[string]any
+
+const hashLabel = "rollouts-pod-template-hash"
+
+func planOf(in scenario.Input) *runner.Plan {
+	return in.Params.(runner.Drill).Plan(runner.SettingOf(in))
+}
+
+// A tape is the recording that a controller would leave which acts as a plan says. Each fact is
+// 10 ms after the one before, and a version is its own hash.
+type tape struct {
+	*runner.Plan
+	facts  []recording.Fact
+	at     time.Duration
+	passes float64
+	stored map[string]string
+}
+
+func (tp *tape) fact(f recording.Fact) {
+	tp.at += 10 * time.Millisecond
+	f.T = int64(tp.at)
+	tp.facts = append(tp.facts, f)
+}
+
+// object writes one unless it is stored so already.
+func (tp *tape) object(resource, name string, body obj) {
+	if text := fmt.Sprint(body); tp.stored[resource+name] != text {
+		tp.stored[resource+name] = text
+		rv := uint64(len(tp.facts) + 1)
+		body["metadata"] = obj{"name": name, "labels": obj{hashLabel: name}, "resourceVersion": fmt.Sprint(rv)}
+		raw, _ := json.Marshal(body)
+		tp.fact(recording.Fact{Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: runner.Name, Name: name, RV: rv, Body: raw}})
+	}
+}
+
+func (tp *tape) event(reason, message string) {
+	tp.fact(recording.Fact{Log: &recording.Log{Component: argorollouts.Name, Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
+}
+
+// second is one of a controller that works, and flaps if it is restless.
+func (tp *tape) second(restless bool) {
+	for i := 0; restless && i < runner.Many; i++ {
+		tp.passes++
+		tp.event(rollouts.EventSwitch, "Switched selector")
+	}
+	tp.at += time.Second
+	tp.fact(recording.Fact{Sample: &recording.Sample{Series: "process_cpu_seconds_total", Value: tp.at.Seconds()}})
+	tp.fact(recording.Fact{Sample: &recording.Sample{Series: "rollout_reconcile_count", Labels: map[string]string{"name": runner.Name}, Value: tp.passes}})
+}
+
+func (tp *tape) set(version string, size, available int) {
+	tp.object(runner.ReplicaSets, version, obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": obj{driver.VersionLabel: version}}}}, "status": obj{"availableReplicas": available}})
+}
+
+func (tp *tape) weight(name string, weight int, header bool) {
+	routes := []obj{{"name": runner.Route, "route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}}, {"name": runner.HeaderRoute}}
+	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.Truth(header).Num)]}})
+}
+
+// row writes what a pass changed, in its order: pods became available before, routes are
+// written, then ReplicaSets are sized and the status is patched.
+func (tp *tape) row(r, before rollouts.Row) {
+	for _, v := range tp.Versions {
+		if r.Size[v] >= before.Size[v] || r.Available[v] > before.Available[v] {
+			tp.set(v, before.Size[v], r.Available[v])
+		}
+	}
+	for _, s := range [][2]string{{"preview", r.Preview}, {"active", r.Active}, {"stable", r.StableService}, {"canary", r.CanaryService}} {
+		tp.object(runner.Services, "drill-"+s[0], obj{"spec": obj{"selector": obj{hashLabel: s[1]}}})
+	}
+	if r.WeightFirst {
+		tp.weight(runner.Name, r.Weight, r.Header)
+	}
+	tp.object(runner.DestinationRules, runner.Name, obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}}, {"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
+	tp.weight(runner.Name, r.Weight, r.Header)
+	tp.weight("drill-second", r.Second, r.Header)
+	tp.object(runner.AnalysisRuns, runner.Name, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
+	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index, "abort": r.Abort, "pauseConditions": make([]obj, int(runner.Truth(r.Paused).Num))}
+	tp.object(runner.Rollouts, runner.Name, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
+	for _, v := range tp.Versions {
+		tp.set(v, r.Size[v], r.Available[v])
+	}
+	for _, e := range r.Events {
+		reason, _, _ := strings.Cut(e, ": ")
+		tp.event(reason, strings.Replace(e, rollouts.EventCompleted, "Rollout completed update to revision 3 (x)", 1))
+	}
+}
+
+func record(p *runner.Plan) *tape {
+	tp, before := &tape{Plan: p, stored: map[string]string{}}, p.Start
+	tp.row(before, before)
+	tp.event("", "Patched: ")
+	tp.event("", "Rollout completed update to revision 1 (v1): Initial deploy")
+	for _, leg := range append(p.Legs(), rollouts.Leg{Title: runner.StepQuiet}) {
+		tp.fact(recording.Fact{Step: &recording.Step{Name: leg.Title, Phase: "begin"}})
+		for _, r := range leg.Rows {
+			tp.row(r, before)
+			before = r
+		}
+		tp.second(slices.ContainsFunc(leg.Stops, func(s rollouts.Stop) bool { return s.Restless }))
+		for end := tp.at + p.Quiet; leg.Title == runner.StepQuiet && tp.at < end; {
+			tp.second(p.Restless())
+		}
+		tp.fact(recording.Fact{Step: &recording.Step{Name: leg.Title, Phase: "end"}})
+	}
+	return tp
+}
+
+// untaped are claims about what a tape knows nothing of: durations, analyses, leases, autoscalers.
+var untaped = strings.Fields("abort-delay abort-delay-again deadline nobody-writes analyses leaders without-a-leader writers desired syncs quiet-autoscaler")
+
+func (tp *tape) judged(t testing.TB, key judge.Prediction) judge.Verdict {
+	t.Helper()
+	key.Claims = slices.DeleteFunc(slices.Clone(key.Claims), func(c judge.Claim) bool {
+		return slices.Contains(untaped, c.ID) || c.ID == "active" && tp.Spec.BlueGreen == nil
+	})
+	set, err := series.Read(recordingtest.Of(t, tp.at, tp.facts...), key.Definitions)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := judge.Judge(recording.Header{}, key, set, judge.Gate{Guards: "report"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// TestWhatTheModelDoesIsWhatItPredicts, and not what that of the release before does: a wrong
+// model is caught by each claim of an exact value in which it differs.
+func TestWhatTheModelDoesIsWhatItPredicts(t *testing.T) {
+	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
+		for _, cell := range cells[s.Name()] {
+			var wrong judge.Prediction
+			for _, version := range versions {
+				in := input(t, s, version, cell)
+				key, tp := predict(t, s, in), record(planOf(in))
+				v := tp.judged(t, key)
+				if v.Outcome != judge.Pass {
+					t.Errorf("%s on %s: %s: %q", cell, version, v.Outcome, v.Reasons)
+				}
+				for _, g := range v.Guards {
+					if g.Worst == nil || *g.Worst-*g.Expected > 0.001 || *g.Expected-*g.Worst > 0.001 {
+						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.Expected)
+					}
+				}
+				if wrong.Claims = slices.DeleteFunc(wrong.Claims, func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
+					for _, c := range tp.judged(t, wrong).Claims {
+						if c.Status == judge.Held {
+							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)
+						}
+					}
+				}
+				wrong = key
+			}
+		}
+	})
+}
+
+// contradicts says whether a key has another exact value for a claim.
+func contradicts(c judge.Claim, key judge.Prediction) bool {
+	if count, is := c.Check.(judge.Count); is && count.Min != count.Max {
+		return false
+	}
+	return slices.ContainsFunc(key.Claims, func(other judge.Claim) bool {
+		return other.ID == c.ID && other.Check.Predicted() != c.Check.Predicted()
+	})
+}

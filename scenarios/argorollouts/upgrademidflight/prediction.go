@@ -1,0 +1,144 @@
+package upgrademidflight
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Series beside those of every update.
+const (
+	seriesRevision = "revision"    // the Rollout's revision
+	seriesHash     = "hash.wanted" // status.currentPodHash
+	seriesSets     = "replicasets" // how many ReplicaSets there are
+	seriesAnalyses = "analyses"    // how many analyses there are
+)
+
+func definitions() []series.Definition {
+	number := func(name, resource string) series.Definition {
+		return series.Definition{Name: name, Doc: "how many " + resource, Sum: &series.SumOfObjects{
+			Resource: resource, Value: func(*series.View) (float64, bool) { return 1, true },
+		}}
+	}
+	return []series.Definition{
+		number(seriesSets, runner.ReplicaSets), number(seriesAnalyses, runner.AnalysisRuns),
+		runner.OfRollout(seriesRevision, "the Rollout's revision", func(v *series.View) (series.Value, bool) {
+			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation]), true
+		}),
+		runner.OfRollout(seriesHash, "status.currentPodHash", func(v *series.View) (series.Value, bool) {
+			return series.Text(v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
+		}),
+	}
+}
+
+// key derives the claims about the change.
+type key struct {
+	*runner.Plan
+	p *Params
+	// cause is what the change from a group of releases does to the update.
+	cause rollouts.Cause
+	from  rollouts.Group
+}
+
+func (k key) ask(out *judge.Prediction) {
+	out.Model = fmt.Sprintf("rollouts %s and %s", k.from, k.Rules.Group)
+	for i := range out.Tables {
+		out.Tables[i].Title += fmt.Sprintf("; before its start, that of %s", k.from)
+	}
+	out.Claims, out.Definitions = append(k.change(), out.Claims...), append(out.Definitions, definitions()...)
+	if k.p.Election {
+		out.Definitions = append(out.Definitions, electionDefinitions()...)
+	}
+}
+
+// change: the other version starts, lives, and goes on with what it finds.
+func (k key) change() []judge.Claim {
+	tag := " (" + scenario.ModelVersion(k.p.To) + ")"
+	program := []string{"cmd/rollouts-controller/main.go" + tag}
+	takes, _ := k.Leg(k.p.stepTakes())
+	after := series.Window{From: k.p.stepStart(), To: stepQuiet}
+	out := []judge.Claim{
+		{ID: "starts", Sentence: k.starts(), Basis: program, Check: judge.Done{Step: k.p.stepStart()}},
+		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.Done{Step: stepQuiet}},
+		{
+			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written", Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
+			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Away.Std(), Away: argorollouts.Name, Window: series.Window{From: stepAway, To: stepAway}},
+		},
+		k.Indices(),
+		k.Aborts("abort-status"),
+		{
+			ID: "revisions", Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.unchanged(),
+			Check: judge.Quiet{Of: []string{seriesRevision, seriesSets, seriesHash}, For: k.p.Quiet.Std(), Window: after},
+		},
+	}
+	if k.p.At == AtRest { // else nobody can tell what of its pass the first version has done
+		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.goesOn(), Basis: k.unchanged(), Check: k.In(takes.Trace, runner.During(takes.Title), runner.Index)})
+	}
+	if k.p.When == Analysing {
+		out = append(out, k.analyses())
+	}
+	if k.p.Election {
+		out = append(out, k.election()...)
+	}
+	return out
+}
+
+// starts says what is claimed of the start: with leader election nothing follows it yet.
+func (k key) starts() string {
+	if k.p.Election {
+		return "the version that takes over starts, beside the first one"
+	}
+	return "the version that takes over starts, and comes to rest where the model says"
+}
+
+// analyses: one that was begun goes on, and an update that begins again has another.
+func (k key) analyses() judge.Claim {
+	want := 1
+	if k.cause.Effect == rollouts.Restarted {
+		want++
+	}
+	return judge.Claim{
+		ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.unchanged(),
+		Check: judge.Final{Of: seriesAnalyses, Want: series.Number(float64(want)), Window: k.Drilled()},
+	}
+}
+
+// writtenByControllers are the series of what nobody but a controller writes.
+func (k key) writtenByControllers() []string {
+	out := []string{runner.Size(runner.V1), runner.Size(runner.V2), runner.Index}
+	if leg, _ := k.Leg(stepAway); leg.Move().Act == rollouts.ActPromote { // the command writes the Rollout
+		return append(out, canary.Written(k.Plan)...)
+	}
+	return append(out, canary.Written(k.Plan, runner.Rollouts)...)
+}
+
+// goesOn says what the version that takes over does with the step that it finds.
+func (k key) goesOn() string {
+	if k.cause.Effect == rollouts.Restarted {
+		return "the version that takes over begins again with the first step: " + k.cause.Why
+	}
+	return "the version that takes over goes on with the step that it finds"
+}
+
+// unchanged is why a ReplicaSet and a step are found again, in both versions, or are not.
+func (k key) unchanged() []string {
+	var out []string
+	for _, b := range k.cause.Basis {
+		out = append(out, b.String())
+	}
+	for _, g := range []rollouts.Group{k.from, k.Rules.Group} {
+		for _, b := range g.UnchangedBasis() {
+			if !slices.Contains(out, b.String()) {
+				out = append(out, b.String())
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,140 @@
+// Package upgrademidflight is the scenario upgrade-mid-flight: the Argo Rollouts controller
+// is replaced while an update is under way.
+package upgrademidflight
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	From      string            `json:"from" doc:"version that the update begins under: a release, or directory@release"`
+	To        string            `json:"to" doc:"version that takes its place; the same one is a restart"`
+	When      string            `json:"when" enum:"paused,scaling,analysing,aborting,rolling-back" doc:"what the update is at: in a pause without end, with some pods of its step ready, in an analysis that takes the place of the first pause, aborted, or rolling back inside rollbackWindow with some pods ready"`
+	At        string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
+	How       string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
+	Meanwhile bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
+	Away      scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
+	Election  bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
+	canary.Params
+	AbortDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
+}
+
+// Values of Params.When.
+const (
+	Paused      = "paused"
+	Scaling     = "scaling"
+	Analysing   = "analysing"
+	Aborting    = "aborting"
+	RollingBack = "rolling-back"
+)
+
+// Values of Params.At.
+const (
+	AtRest  = "rest"
+	AtWrite = "write"
+)
+
+// Values of Params.How.
+const (
+	Graceful = "graceful"
+	Kill     = "kill"
+)
+
+// Scenario is upgrade-mid-flight.
+type Scenario struct{ canary.Base }
+
+var (
+	_ scenario.Upgrader  = Scenario{}
+	_ scenario.Elector   = Scenario{}
+	_ scenario.Exclusive = Scenario{}
+)
+
+func (Scenario) Name() string { return "upgrade-mid-flight" }
+
+func (Scenario) Summary() string {
+	return "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?"
+}
+
+func (Scenario) Defaults() any {
+	p := &Params{
+		From: "v1.8.3", To: "v1.9.2", When: Paused, At: AtRest, How: Graceful, Meanwhile: true, Away: scenario.Duration(3 * time.Second),
+		Params: canary.DefaultParams(), AbortDelay: 15,
+	}
+	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.Forever(), rolloutspec.SetWeight(60), rolloutspec.SetWeight(100)}
+	return p
+}
+
+// Releases are both versions, or one that is started anew.
+func (Scenario) Releases(params any) map[string][]string {
+	p := params.(*Params)
+	return scenario.Succession(p.From, p.To)
+}
+
+func (Scenario) Elects(params any) bool { return params.(*Params).Election }
+
+// Exclusive: the lease of the leader is outside of the Rollout's namespace.
+func (Scenario) Exclusive(params any) bool { return params.(*Params).Election }
+
+// Check also refuses what has no write of a weight to end in.
+func (p *Params) Check(on runner.Setting) error {
+	switch err := cmp.Or(scenario.CheckRelease("from", p.From), scenario.CheckRelease("to", p.To), p.Params.Check(on)); {
+	case err != nil:
+		return err
+	case p.Replicas < 2:
+		return scenario.Refuse("replicas", "expected at least 2: of fewer pods none is missing while another is there")
+	case p.AbortDelay == 0:
+		return scenario.Refuse("abortScaleDownDelaySeconds", "0 is never, so that nothing follows the abort; expected -1 or at least 1")
+	case p.When == RollingBack && p.DynamicStableScale:
+		return scenario.Refuse("dynamicStableScale", "does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
+	case p.At == AtRest:
+		return nil
+	case p.When == Paused || p.When == Analysing:
+		return scenario.Refuse("at", "write does not go with when: %s, after which pods are made before a weight is written", p.When)
+	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
+		return scenario.Refuse("at", "write does not go with routing: none, where no weight is written")
+	case p.When == Aborting && (p.DynamicStableScale || p.AbortDelay < 0 || p.Meanwhile):
+		return scenario.Refuse("at", "write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
+	}
+	return nil
+}
+
+// Expected is that of the course, and what the change takes.
+func (s Scenario) Expected(params any) time.Duration {
+	const change = 10 * time.Second
+	p := params.(*Params)
+	d := s.Base.Expected(p) + change + p.Away.Std()
+	if p.Election {
+		d += leaseDuration + retryMost
+	}
+	return d
+}
+
+// Steps of the script beside those of the course.
+const (
+	stepSetUp = "promote v2"
+	stepAway  = "no controller"
+	stepQuiet = runner.StepQuiet
+)
+
+func (p *Params) stepEnd() string {
+	return fmt.Sprintf("%s %s", map[string]string{Graceful: "stop", Kill: "kill"}[p.How], p.From)
+}
+
+// stepTakes is the step in which the other version takes over.
+func (p *Params) stepTakes() string {
+	if p.Election {
+		return p.To + " leads"
+	}
+	return p.stepStart()
+}
+
+func (p *Params) stepStart() string { return "start " + p.To }

@@ -1,0 +1,82 @@
+package upgradenoop
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// Standing are the parameters for Rollouts that stand on a cluster of somebody's, who replaces
+// their controller.
+func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error) {
+	p := Scenario{}.Defaults().(*Params)
+	p.From, p.To, p.Found = from, to, true
+	updated, paused := map[string]bool{}, map[string]bool{}
+	for _, o := range all { // a fleet has manifests, which say nothing of this
+		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.Mapping(o.Object, "status")
+		revision, _ := strconv.Atoi(o.GetAnnotations()[runner.RevisionAnnotation]) // 0 is one that was never deployed
+		updated[key], paused[key] = revision > 1, status["currentPodHash"] != status["stableRS"]
+	}
+	f, err := manifest.Of(all, "")
+	if err != nil {
+		return nil, err
+	}
+	p.Inventory = &Inventory{Digest: f.Digest}
+	for _, ro := range f.Rollouts {
+		m := memberOf(ro)
+		m.Place, m.Updated, m.Paused, m.Reapplied = m.Key(), updated[m.Key()], paused[m.Key()], m.BareAnalysis
+		if frozen(ro) {
+			m.Updated, m.Paused = false, false
+		}
+		p.Inventory.Members = append(p.Inventory.Members, m)
+	}
+	return p, nil
+}
+
+// Turns are the steps that a script would have left: when the controller was replaced, when
+// the new one was ready, and the end, in nanoseconds since the base.
+func (p *Params) Turns(replaced, ready, end int64) []recording.Fact {
+	l := p.legs()[0]
+	var out []recording.Fact
+	step := func(name string, from, to int64) {
+		out = append(out, recording.Fact{T: from, Step: &recording.Step{Name: l.step(name), Phase: "begin"}}, recording.Fact{T: to, Step: &recording.Step{Name: l.step(name), Phase: "end"}})
+	}
+	step(stepStop, replaced, replaced)
+	step(stepStart, replaced, ready)
+	step(stepWatch, ready, end)
+	return out
+}
+
+// predictFound keeps what can be read off the fleet alone.
+func (k *key) predictFound(out judge.Prediction) judge.Prediction {
+	l := k.legs[0]
+	asked := []string{l.step("starts"), l.step("lives"), l.step("fleet under"), l.step("status writes under")}
+	for _, m := range k.Inventory.Members {
+		asked = append(asked, m.Key(), "namespace "+m.Namespace)
+	}
+	var not []string
+	out.Claims = slices.DeleteFunc(out.Claims, func(c judge.Claim) bool {
+		if slices.Contains(asked, c.ID) {
+			return false
+		}
+		not = append(not, c.ID)
+		return true
+	})
+	out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
+		if g.ID == GuardDisturbed {
+			return false
+		}
+		not = append(not, "guard "+g.ID)
+		return true
+	})
+	out.Notes = append(out.Notes, "not asked: "+strings.Join(not, ", ")+" (nobody tries manifests, and nothing is changed but the controller)",
+		"not known: whether somebody edited a ReplicaSet, or an older one has the same template; such a Rollout is redeployed or reverted")
+	return out
+}

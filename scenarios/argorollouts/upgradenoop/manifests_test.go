@@ -1,0 +1,172 @@
+package upgradenoop
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// TestManifestsAsTheyAreInRepositories: Helm's and Kustomize's output, exported
+// lists, several documents in a file.
+func TestManifestsAsTheyAreInRepositories(t *testing.T) {
+	t.Parallel()
+	p := planned(t, func(p *Params) { p.Fleet = "../../../manifests/examples/shop" })
+	f, err := p.read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := len(f.Rollouts) + len(f.Others); n < 30 {
+		t.Errorf("only %d objects are loaded", n)
+	}
+	if len(f.Problems)+len(f.Unknown) > 0 {
+		t.Errorf("problems %v, unknown %v", f.Problems, f.Unknown)
+	}
+	got := map[string]Member{}
+	for _, m := range p.Inventory.Members {
+		got[m.Key()] = m
+	}
+	for key, want := range map[string]struct {
+		member   rollouts.Member
+		features string
+		scaled   bool
+	}{
+		"shop/checkout":          {rollouts.Member{Updated: true, Pauses: true, OwnPodAntiAffinity: true}, "own podAntiAffinity, nginx", true},
+		"shop/payments":          {rollouts.Member{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
+		"catalog/catalog-api":    {rollouts.Member{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired}, "required anti-affinity", true},
+		"catalog/catalog-worker": {rollouts.Member{Updated: true}, "workloadRef", false},
+		"web/storefront":         {rollouts.Member{Updated: true, Pauses: true}, "istio, managed routes", false},
+		"web/assets":             {rollouts.Member{Updated: true}, "istio, metadata, dynamicStableScale", false},
+		"search/search":          {rollouts.Member{Updated: true, Pauses: true, BareAnalysis: true}, "inline analysis", false},
+		"search/suggest":         {rollouts.Member{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}, "preferred anti-affinity", false},
+		"media/media":            {rollouts.Member{Updated: true}, "metadata, analysis", false},
+		"media/thumbnails":       {rollouts.Member{}, "spec.paused", false},
+		"media/archive":          {rollouts.Member{Updated: true}, "", false},
+		"finance/ledger":         {rollouts.Member{Updated: true, Pauses: true}, "inline analysis", false},
+		"finance/reports":        {rollouts.Member{Updated: true}, "", false},
+	} {
+		m, there := got[key]
+		if !there {
+			t.Errorf("%s is missing", key)
+			continue
+		}
+		if features := strings.Join(m.Features, ", "); m.Member != want.member || features != want.features || m.Scaled != want.scaled || m.Doubt != "" {
+			t.Errorf("%s: %+v", key, m)
+		}
+		delete(got, key)
+	}
+	for key := range got {
+		t.Errorf("%s is not expected", key)
+	}
+}
+
+func TestAFleetInTheMiddleOfUpdatesIsPausedWhereItCanBe(t *testing.T) {
+	t.Parallel()
+	p := planned(t, func(p *Params) { p.Fleet, p.Paused = "../../../manifests/examples/shop", true })
+	var paused []string
+	for _, m := range p.Inventory.Members {
+		if m.Paused {
+			paused = append(paused, m.Key())
+		}
+	}
+	slices.Sort(paused)
+	if want := []string{"catalog/catalog-api", "finance/ledger", "search/search", "shop/checkout", "shop/payments", "web/storefront"}; !slices.Equal(paused, want) {
+		t.Errorf("paused %q, want %q", paused, want)
+	}
+}
+
+// manifest is a Rollout with the fields of a strategy, and one field of its spec more.
+func manifestText(name, canary, more string) string {
+	return "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: " + name + "}, spec: {" + more + " selector: {matchLabels: {a: b}}, strategy: {canary: {" +
+		canary + "}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: i}]}}}}"
+}
+
+// answer is the prediction for a file of documents.
+func answer(t *testing.T, docs ...string) judge.Prediction {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "f.yaml")
+	if err := os.WriteFile(file, []byte(strings.Join(docs, "\n---\n")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := Scenario{}.Predict(scenario.Input{Params: planned(t, func(p *Params) { p.Fleet = file }), On: cluster.Offered(cluster.Embedded)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
+	t.Parallel()
+	const preferred = "antiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: {weight: 1}}"
+	calm, redone := manifestText("calm", "", ""), manifestText("redone", preferred, "")
+	lost, invalid := manifestText("lost", "stableService: gone", ""), manifestText("invalid", preferred, "replicas: three,")
+	pod := func(name string) string { return "{apiVersion: v1, kind: Pod, metadata: {name: " + name + "}}" }
+	for name, c := range map[string]struct {
+		docs   []string
+		note   string
+		tables []string // titles, with the rows' first and last cells
+		claims []string // what is predicted of the Rollouts, in order
+	}{
+		"one of each": {
+			[]string{calm, lost, invalid, redone, "- 1"}, "touched by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",
+			[]string{
+				"Touched by v1.9.2: 1 of 4 Rollouts (1 untouched, 1 redeployed, 2 not tested)", "drill/redone: preferred anti-affinity",
+				"What to do", "redeployed: before, release it with the rule in the template's own podAntiAffinity",
+				"Not tested: 2 of 4 Rollouts", "drill/lost: it refers to Service drill/gone", "drill/invalid: it is not valid: spec.replicas is a string",
+				"Not part of the run", "f.yaml:9: is no object",
+			},
+			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/calm untouched"},
+		},
+		"nothing tested": {
+			[]string{lost}, "no Rollout can be tested: claims and guards say nothing of this fleet",
+			[]string{"Touched by v1.9.2: not known", "Not tested: 1 of 1 Rollouts", "drill/lost: it refers to Service drill/gone"},
+			[]string{"drill/lost not tested"},
+		},
+		"nothing touched": {
+			[]string{calm, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
+			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run", "f.yaml:3: Pod a of v1: a kind that is not loaded (and 2 more Pod)"},
+			[]string{"drill/calm untouched"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := answer(t, c.docs...)
+			if p.Notes[0] != c.note {
+				t.Errorf("the first note is %q, want %q", p.Notes[0], c.note)
+			}
+			var got, claims []string
+			for _, table := range p.Tables {
+				got = append(got, table.Title)
+				for _, row := range table.Rows {
+					got = append(got, row[0]+": "+row[len(row)-1])
+				}
+			}
+			if !slices.EqualFunc(got, c.tables, strings.HasPrefix) {
+				t.Errorf("tables\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(c.tables, "\n"))
+			}
+			for _, claim := range p.Claims {
+				if strings.HasPrefix(claim.ID, "drill/") {
+					claims = append(claims, claim.ID+" "+claim.Check.Predicted())
+				}
+			}
+			if !slices.Equal(claims, c.claims) {
+				t.Errorf("claims %q, want %q", claims, c.claims)
+			}
+		})
+	}
+}
+
+func TestWhatCouldNotBeReadIsNotLoaded(t *testing.T) {
+	t.Parallel()
+	for want, docs := range map[string][]string{"everything": {manifestText("a", "", "")}, "all but 1": {manifestText("a", "", ""), "a: b: c"}} {
+		if got := answer(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
+			t.Errorf("%s: %s, want %s", got.ID, got.Check.Predicted(), want)
+		}
+	}
+}

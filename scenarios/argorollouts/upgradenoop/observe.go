@@ -1,0 +1,275 @@
+package upgradenoop
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// seen is what became of a Rollout inside a window.
+type seen struct {
+	// known: it was there when the window began.
+	known bool
+	// newSets are ReplicaSets that were made, changedSets those whose spec was written
+	// without a change of their size.
+	newSets, changedSets int
+	podsMade, podsGone   int
+	leaving              leaving
+	// runs are AnalysisRuns that were made.
+	runs   int
+	writes int
+	// changes are the values of what must not change, in order, by series; routes are
+	// changes of what its traffic goes by.
+	changes map[string][]series.Point
+	routes  []series.Point
+	// disturbed is when first a pod of it went away, its traffic moved or it became Degraded, 0 if never.
+	disturbed time.Duration
+	refs      []string
+}
+
+// leaving are the ReplicaSets of a Rollout that were in their scale-down delay when the
+// window began: how many, how many of them it ended, and the pods that they got.
+type leaving struct{ sets, ended, made int }
+
+// kept are the series of a Rollout that a calm controller leaves as they are.
+var kept = []string{seriesRevision, seriesHash, seriesStable, seriesIndex, seriesGeneration, seriesPhase}
+
+// reader reads what became of Rollouts off a recording, which it goes through once.
+type reader struct {
+	set  *series.Set
+	sets map[string][]string         // ReplicaSets by Rollout, all by "namespace/name"
+	pods map[string][]*series.Series // by ReplicaSet
+	runs map[string][]*series.Series // by Rollout
+}
+
+func newReader(set *series.Set) *reader {
+	r := &reader{set: set, sets: map[string][]string{}, pods: map[string][]*series.Series{}, runs: map[string][]*series.Series{}}
+	for _, s := range set.Beginning(seriesSet + "/") {
+		if owner := first(s); owner != "" {
+			key := strings.TrimPrefix(s.Name, seriesSet+"/")
+			r.sets[beside(key, owner)] = append(r.sets[beside(key, owner)], key)
+		}
+	}
+	for prefix, into := range map[string]map[string][]*series.Series{seriesPod: r.pods, seriesRuns: r.runs} {
+		for _, s := range set.Beginning(prefix + "/") {
+			owner := beside(strings.TrimPrefix(s.Name, prefix+"/"), first(s))
+			into[owner] = append(into[owner], s)
+		}
+	}
+	return r
+}
+
+// first is the first value of a series of texts.
+func first(s *series.Series) string {
+	if len(s.Points) == 0 {
+		return ""
+	}
+	return s.Points[0].Value.Text
+}
+
+// beside is the key of an object in the namespace of another one.
+func beside(key, name string) string {
+	namespace, _, _ := strings.Cut(key, "/")
+	return namespace + "/" + name
+}
+
+// of is the series of one object, an empty one if there is none.
+func (r *reader) of(name, key string) *series.Series {
+	s, err := r.set.Get(name + "/" + key)
+	if err != nil {
+		return &series.Series{Name: name + "/" + key}
+	}
+	return s
+}
+
+// made and gone say when an object came to be or ended inside the interval.
+func made(s *series.Series, in series.Interval) (series.Point, bool) {
+	if len(s.Points) == 0 || s.Points[0].T <= in.From || s.Points[0].T > in.To {
+		return series.Point{}, false
+	}
+	return s.Points[0], true
+}
+
+func gone(s *series.Series, in series.Interval) (series.Point, bool) {
+	for _, p := range s.Points {
+		if p.Value.Text == "" && in.From < p.T && p.T <= in.To {
+			return p, true
+		}
+	}
+	return series.Point{}, false
+}
+
+// changesIn are the changes inside the interval, after the value that it begins with.
+func changesIn(s *series.Series, in series.Interval) []series.Point {
+	changes := s.Changes(in)
+	if _, known := s.At(in.From); known && len(changes) > 0 {
+		return changes[1:]
+	}
+	return changes
+}
+
+// observe says what became of a Rollout.
+func (r *reader) observe(m Member, in series.Interval) seen {
+	key := m.Key()
+	out := seen{changes: map[string][]series.Point{}}
+	start, known := r.of(seriesGeneration, key).At(in.From)
+	out.known = known && start.Value != series.Text("")
+	for _, name := range kept {
+		if points := changesIn(r.of(name, key), in); len(points) > 0 {
+			out.changes[name] = points
+			out.note(points...)
+		}
+	}
+	for _, p := range out.changes[seriesPhase] {
+		if p.Value.Text == rollouts.PhaseDegraded {
+			out.disturb(p.T)
+		}
+	}
+	out.writes = len(r.of(seriesWrites, key).Changes(in))
+	for _, set := range r.sets[key] {
+		r.observeSet(set, in, &out)
+	}
+	for _, run := range r.runs[key] {
+		if p, ok := made(run, in); ok {
+			out.runs++
+			out.note(p)
+		}
+	}
+	for _, name := range m.Routes {
+		resource, object, _ := strings.Cut(name, "/")
+		points := changesIn(r.of(resource, object), in)
+		out.routes = append(out.routes, points...)
+		out.note(points...)
+		if len(points) > 0 {
+			out.disturb(points[0].T)
+		}
+	}
+	return out
+}
+
+func (r *reader) observeSet(set string, in series.Interval, out *seen) {
+	if p, ok := made(r.of(seriesSet, set), in); ok {
+		out.newSets++
+		out.note(p)
+	} else if points := changesIn(r.of(seriesSetSpec, set), in); len(points) > 0 && len(changesIn(r.of(seriesSetSize, set), in)) == 0 {
+		out.changedSets++
+		out.note(points...)
+	}
+	leaves := r.leaves(set, in.From)
+	if leaves {
+		out.leaving.sets++
+		if !r.leaves(set, in.To) {
+			out.leaving.ended++
+		}
+	}
+	for _, pod := range r.pods[set] {
+		if p, ok := made(pod, in); ok {
+			out.podsMade++
+			if leaves {
+				out.leaving.made++
+			}
+			out.note(p)
+		}
+		if p, ok := gone(pod, in); ok && !leaves {
+			out.podsGone++
+			out.note(p)
+			out.disturb(p.T)
+		}
+	}
+}
+
+// leaves says whether a ReplicaSet is in its scale-down delay, with pods still.
+func (r *reader) leaves(set string, at time.Duration) bool {
+	deadline, _ := r.of(seriesDeadline, set).At(at)
+	size, _ := r.of(seriesSetSize, set).At(at)
+	return deadline.Value.Text != "" && size.Value.Num > 0
+}
+
+// updating says whether a Rollout was in the middle of an update when a window began:
+// how many pods each of its ReplicaSets then has is for models of updates.
+func (r *reader) updating(m Member, in series.Interval) bool {
+	hash, _ := r.of(seriesHash, m.Key()).At(in.From)
+	stable, _ := r.of(seriesStable, m.Key()).At(in.From)
+	return hash.Value != stable.Value
+}
+
+// mostRefs bounds what a finding names.
+const mostRefs = 6
+
+func (s *seen) note(points ...series.Point) {
+	for _, p := range points {
+		if p.Ref != "" && len(s.refs) < mostRefs && !slices.Contains(s.refs, p.Ref) {
+			s.refs = append(s.refs, p.Ref)
+		}
+	}
+}
+
+func (s *seen) disturb(at time.Duration) {
+	if s.disturbed == 0 || at < s.disturbed {
+		s.disturbed = at
+	}
+}
+
+// touched says whether anything but the status was written.
+func (s seen) touched() bool {
+	return s.newSets+s.changedSets+s.podsMade+s.podsGone+s.runs+len(s.routes)+len(s.changes) > 0
+}
+
+// is says whether this is the effect: what it is made of happened, and what it rules
+// out did not. What follows from it (pods, weights) is for models of updates.
+func (s seen) is(e rollouts.Effect) bool {
+	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
+	switch e {
+	case rollouts.Untouched:
+		return !s.touched()
+	case rollouts.Rewritten:
+		return s.changedSets == 1 && s.newSets+s.podsMade+s.podsGone+s.runs+len(s.routes)+len(s.changes) == 0
+	case rollouts.Restarted:
+		return len(s.changes[seriesIndex]) > 0 && s.newSets == 0 && len(s.changes[seriesHash])+len(s.changes[seriesRevision]) == 0
+	case rollouts.Redeployed:
+		return s.newSets == 1 && again
+	case rollouts.Reverted:
+		return s.newSets == 0 && again
+	case rollouts.Degraded, rollouts.Recovered:
+		phases := s.changes[seriesPhase]
+		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) && s.newSets+s.podsMade+s.podsGone == 0
+	}
+	return false
+}
+
+// String lists what happened: "1 new ReplicaSet, 4 pods made, 4 ended, revision 2 → 3".
+func (s seen) String() string {
+	var out []string
+	count := func(n int, one, many string) {
+		switch {
+		case n == 1:
+			out = append(out, "1 "+one)
+		case n > 1:
+			out = append(out, fmt.Sprintf("%d %s", n, many))
+		}
+	}
+	count(s.newSets, "new ReplicaSet", "new ReplicaSets")
+	count(s.changedSets, "ReplicaSet rewritten", "ReplicaSets rewritten")
+	count(s.podsMade, "pod made", "pods made")
+	count(s.podsGone, "pod ended", "pods ended")
+	count(s.runs, "analysis run", "analysis runs")
+	for _, name := range kept {
+		if name == seriesStable || len(s.changes[name]) == 0 {
+			continue
+		}
+		var values []string
+		for _, p := range s.changes[name] {
+			values = append(values, p.Value.String())
+		}
+		out = append(out, name+" → "+strings.Join(values, " → "))
+	}
+	count(len(s.routes), "change of its routes", "changes of its routes")
+	if len(out) == 0 {
+		return "untouched"
+	}
+	return strings.Join(out, ", ")
+}

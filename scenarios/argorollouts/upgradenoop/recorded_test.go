@@ -1,0 +1,23 @@
+package upgradenoop_test
+
+import (
+	"bytes"
+	"testing"
+
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// The recording is of testdata/names.yaml, from v1.9.2 to v1.10.1.
+func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
+	t.Parallel()
+	const real = "testdata/real-names"
+	enginetest.Pass(t, real)
+	enginetest.AlterBreaks(t, "it stays Healthy", real, func(tp *enginetest.Tape) {
+		for i, f := range tp.Facts {
+			if f.Object != nil && f.Object.Resource == runner.Rollouts && bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
+				tp.Set(i, "Healthy", "status", "phase")
+			}
+		}
+	}, "web/long")
+}

@@ -1,0 +1,56 @@
+package upgradenoop
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+func view(t *testing.T, body string) *series.View {
+	t.Helper()
+	v := &series.View{}
+	if err := json.Unmarshal([]byte(body), v); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// TestAnUpdateIsOverWhenItsStatusSaysSo: the controller writes the new revision on a
+// Rollout before the status, which still is that of the old one.
+func TestAnUpdateIsOverWhenItsStatusSaysSo(t *testing.T) {
+	t.Parallel()
+	before := view(t, `{"metadata":{"annotations":{"rollout.argoproj.io/revision":"1"}},"status":{"phase":"Healthy","currentPodHash":"a","stableRS":"a"}}`)
+	for name, c := range map[string]struct {
+		body string
+		want bool
+	}{
+		"the revision alone": {`{"metadata":{"annotations":{"rollout.argoproj.io/revision":"2"}},"status":{"phase":"Healthy","currentPodHash":"a","stableRS":"a"}}`, false},
+		"under way":          {`{"metadata":{"annotations":{"rollout.argoproj.io/revision":"2"}},"status":{"phase":"Progressing","currentPodHash":"b","stableRS":"a"}}`, false},
+		"promoted":           {`{"metadata":{"annotations":{"rollout.argoproj.io/revision":"2"}},"status":{"phase":"Healthy","currentPodHash":"b","stableRS":"b"}}`, true},
+	} {
+		if now := view(t, c.body); (noticed(before, now) && healthy(now)) != c.want {
+			t.Errorf("%s: over %t, want %t", name, !c.want, c.want)
+		}
+	}
+}
+
+func TestALongScaleDownDelayIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
+	end := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		body string
+		want bool
+	}{
+		"ends within the wait":  {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:59:59Z"}},"spec":{"replicas":6}}`, true},
+		"ends after it":         {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T12:09:00Z"}},"spec":{"replicas":6}}`, false},
+		"has ended":             {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:00:00Z"}},"spec":{"replicas":0}}`, false},
+		"stays":                 {`{"spec":{"replicas":6}}`, false},
+		"nobody knows how long": {`{"metadata":{"annotations":{"scale-down-deadline":"soon"}},"spec":{"replicas":6}}`, true},
+	} {
+		if got := leaves(view(t, c.body), end); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,274 @@
+package connections_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/kubeproxy"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/istiod/connections"
+	"reckon.dev/reckon/scenarios/istiod/istiodmasseviction"
+	"reckon.dev/reckon/scenarios/istiod/istiodrestart"
+)
+
+// What real istiods did, once of each scenario at its defaults (mass-eviction with
+// replacements after 10 s too), on two cores. Those that were replaced at once took the
+// others' CPU time when they started: attempts to connect took up to 3 s.
+const (
+	eviction = "testdata/mass-eviction"
+	atOnce   = "testdata/replaced-at-once"
+	scaleOut = "testdata/scale-out"
+	restart  = "testdata/restart"
+	// Of the 18 connections that begin in the first second, five follow an end before it.
+	between = "testdata/five-between-connections"
+	// The survivors ask their limit late and answer in bursts, out of order: 61 proxies in a second.
+	bursts = "testdata/answered-in-bursts"
+)
+
+// And on real pods, behind kube-proxy.
+const (
+	evictionOfPods = "../../../results/baselines/istiod-kind/istiod-mass-eviction-four-of-six-1"
+	restartOfPods  = "../../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-1"
+	// The networks of three pods went at once, which is just outside of what the model's runs do.
+	networksGone = "../../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-4"
+)
+
+func TestRealRecordingsPass(t *testing.T) {
+	t.Parallel()
+	enginetest.Pass(t, eviction, atOnce, scaleOut, restart, between, bursts)
+}
+
+// 18 connections ended for their age in one second, where 7.3 do on average, and nothing was slow.
+// That is outside of the limit that the first thousand runs give, and inside of 99.9 % of all.
+func TestWhatIsNearTheLimitGetsACloserLook(t *testing.T) {
+	t.Parallel()
+	enginetest.Pass(t, "testdata/a-crowd-by-chance")
+}
+
+func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
+	t.Parallel()
+	v := enginetest.Load(t, networksGone).Verdict()
+	if v.Outcome != judge.Undecided || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
+		t.Errorf("%s: %q", v.Outcome, v.Reasons)
+	}
+}
+
+// Two of six replicas were stopped: a third of the proxies keep a connection on which nobody answers.
+func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
+	t.Parallel()
+	v := enginetest.Load(t, "../../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
+	g := v.Guards[0]
+	if g.ID != connections.WithoutGuard || g.Status != judge.Broken || *g.Worst < 25 || *g.Expected < 25 {
+		t.Errorf("%+v", g)
+	}
+}
+
+// without leaves a proxy's events out from the first that is chosen on, up to its end.
+func without(tp *enginetest.Tape, chosen func(c *recording.Connection) bool) {
+	gone, replica := map[string]bool{}, map[string]string{}
+	tp.Keep(func(_ int, f *recording.Fact) bool {
+		c := f.Connection
+		if c == nil {
+			return true
+		}
+		if c.Event == recording.Left {
+			c.Replica = replica[c.Proxy]
+			return true
+		}
+		if gone[c.Proxy] = gone[c.Proxy] || chosen(c); gone[c.Proxy] {
+			return false
+		}
+		replica[c.Proxy] = c.Replica
+		if c.Event == recording.Closed || c.Event == recording.Rejected {
+			replica[c.Proxy] = ""
+		}
+		return true
+	})
+}
+
+func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		recording string
+		alter     func(tp *enginetest.Tape)
+		claim     string
+	}{
+		"istiod was not given an age": {scaleOut, func(tp *enginetest.Tape) {
+			without(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway })
+		}, "lives"},
+		"connections end at half their age": {scaleOut, func(tp *enginetest.Tape) {
+			for _, events := range tp.Connections() {
+				var begun int64
+				for _, i := range events {
+					switch c := tp.Facts[i].Connection; {
+					case c.Event == recording.Connected:
+						begun = c.AtNS
+					case c.Event == recording.Closed && c.Code != "":
+						c.AtNS = begun + (c.AtNS-begun)/2
+					case c.Event == recording.GoAway:
+						c.AtNS = begun + (c.AtNS-begun)/2
+					}
+				}
+			}
+		}, "lives"},
+		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Tape) { stick(tp, tp.StepBegin(istiodmasseviction.StepEvict)) }, "spread"},
+		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Tape) { stick(tp, 0) }, "steady-spread"},
+		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Tape) {
+			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
+			without(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
+		}, "reconnects"},
+		"orphans come back three seconds later": {eviction, dawdle, "outage"},
+		"nobody knows how long attempts took": {atOnce, func(tp *enginetest.Tape) {
+			for _, f := range tp.Facts {
+				if f.Connection != nil {
+					f.Connection.TookNS, f.Connection.AcceptedNS = 0, 0
+				}
+			}
+		}, "reconnects"},
+		"twenty proxies never come back": {eviction, func(tp *enginetest.Tape) {
+			left := 20
+			chosen := map[string]bool{}
+			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
+			without(tp, func(c *recording.Connection) bool {
+				if c.Event == recording.Connected && c.AtNS > begin && left > 0 && !chosen[c.Proxy] {
+					left--
+					chosen[c.Proxy] = true
+				}
+				return chosen[c.Proxy]
+			})
+		}, "all-back"},
+		"kube-proxy says that it writes rules ten seconds later than it does": {restartOfPods, func(tp *enginetest.Tape) {
+			said(tp, func(f *recording.Fact, s kubeproxy.Saying) bool {
+				if s.What != kubeproxy.Told {
+					const layout = "0102 15:04:05.000000"
+					f.Log.Line = "I" + tp.Header.Base.Add(s.At+10*time.Second).UTC().Format(layout) + f.Log.Line[1+len(layout):]
+				}
+				return true
+			})
+		}, "reconnects"},
+		"pods are led to by kube-proxy while they are Ready, to the instant": {evictionOfPods, func(tp *enginetest.Tape) { followReadiness(tp) }, "reconnects"},
+	} {
+		enginetest.AlterBreaks(t, name, c.recording, c.alter, c.claim)
+	}
+}
+
+// dawdle lets orphans begin each connection three seconds later.
+func dawdle(tp *enginetest.Tape) {
+	lost := map[string]bool{}
+	for i := range tp.Facts {
+		switch c := tp.Facts[i].Connection; {
+		case c == nil:
+		case c.Event == recording.Closed:
+			lost[c.Proxy] = c.Code != "" && c.AgeNS < int64(20*time.Second) || lost[c.Proxy]
+		case c.Event == recording.Connected && lost[c.Proxy]:
+			c.AtNS += int64(3 * time.Second)
+			delete(lost, c.Proxy)
+		}
+	}
+}
+
+// said keeps those lines of kube-proxy's log that are chosen.
+func said(tp *enginetest.Tape, chosen func(f *recording.Fact, s kubeproxy.Saying) bool) {
+	tp.Keep(func(_ int, f *recording.Fact) bool {
+		if f.Log == nil || f.Log.Component != kubeproxy.Component {
+			return true
+		}
+		s, ok := kubeproxy.Parse(f.Log.Line, tp.Header.Base)
+		return !ok || chosen(f, s)
+	})
+}
+
+// followReadiness makes the pods' kube-proxy one of processes, which chooses among those
+// that are Ready and no others.
+func followReadiness(tp *enginetest.Tape) {
+	tp.Keep(func(_ int, f *recording.Fact) bool {
+		return f.Object == nil || f.Object.Resource != series.EndpointSlices
+	})
+}
+
+// stick leads every connection that begins after fact i to one and the same replica.
+func stick(tp *enginetest.Tape, i int) {
+	to, current := "", map[string]string{}
+	from := tp.Facts[i].T
+	for _, f := range tp.Facts {
+		if f.Replica != nil && f.Replica.Event == recording.ReplicaReady {
+			to = f.Replica.Name
+		}
+		if i == 0 && to != "" {
+			break
+		}
+	}
+	for i := range tp.Facts {
+		c := tp.Facts[i].Connection
+		if c == nil {
+			continue
+		}
+		if c.Event == recording.Connected && c.AtNS >= from {
+			current[c.Proxy] = to
+		}
+		if name, ok := current[c.Proxy]; ok && c.Replica != "" {
+			c.Replica = name
+		}
+	}
+}
+
+func TestWhatIsNotKnownIsInconclusive(t *testing.T) {
+	t.Parallel()
+	insert := func(f recording.Fact) func(tp *enginetest.Tape) {
+		return func(tp *enginetest.Tape) {
+			i := tp.StepBegin(connections.StepWatch)
+			f.T = tp.Facts[i].T
+			tp.Facts = append(tp.Facts[:i+1], append([]recording.Fact{f}, tp.Facts[i+1:]...)...)
+		}
+	}
+	for name, c := range map[string]struct {
+		alter func(tp *enginetest.Tape)
+		want  string
+		of    string
+	}{
+		"the proxies were starved": {insert(recording.Fact{Late: &recording.Late{Sampler: recording.FleetSampler, ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
+		"orphans come back three seconds later, on a machine that can make them": {dawdle, "the machine was too slow to tell, an attempt to connect took", atOnce},
+		"a proxy is connected twice": {func(tp *enginetest.Tape) {
+			for i, f := range tp.Facts[tp.StepBegin(connections.StepWatch):] {
+				if f.Connection != nil && f.Connection.Event == recording.Closed {
+					tp.Drop(i + tp.StepBegin(connections.StepWatch))
+					return
+				}
+			}
+		}, "it has a connection", scaleOut},
+		"no replica was ever ready": {func(tp *enginetest.Tape) {
+			tp.Keep(func(_ int, f *recording.Fact) bool { return f.Replica == nil })
+		}, "no replica of istiod was Ready", scaleOut},
+		"kube-proxy said nothing": {func(tp *enginetest.Tape) {
+			said(tp, func(*recording.Fact, kubeproxy.Saying) bool { return false })
+		}, "and kube-proxy of 0", restartOfPods},
+		"kube-proxy was not told of a change": {func(tp *enginetest.Tape) {
+			begin := tp.Facts[tp.StepBegin(istiodrestart.StepRestart)].At()
+			gone := false
+			said(tp, func(_ *recording.Fact, s kubeproxy.Saying) bool {
+				if s.What == kubeproxy.Told && !gone && s.At > begin {
+					gone = true
+					return false
+				}
+				return true
+			})
+		}, "the recorder was told of", restartOfPods},
+		"there is no proxy": {func(tp *enginetest.Tape) {
+			tp.Keep(func(_ int, f *recording.Fact) bool { return f.Replica == nil && f.Connection == nil })
+		}, "tells of no proxy", scaleOut},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			tape := enginetest.Load(t, c.of)
+			c.alter(tape)
+			v := tape.Verdict()
+			if v.Outcome != judge.Undecided || !strings.Contains(strings.Join(v.Reasons, "\n"), c.want) {
+				t.Errorf("%s: %q", v.Outcome, v.Reasons)
+			}
+		})
+	}
+}

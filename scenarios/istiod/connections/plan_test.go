@@ -1,0 +1,73 @@
+package connections
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// TestWhatTheRequestLimitTakesIsNotTheMachines: a replica that admits 20 a second makes the
+// second of two wait for 50 ms, and refuses at once.
+func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
+	t.Parallel()
+	const ms = time.Millisecond
+	// All begin at 2 s and are accepted 5 ms later, from when the other times count.
+	const accepted = 2*s + 5*ms
+	ended := func(replica string, after time.Duration, admitted bool) series.Attempt {
+		return series.Attempt{Replica: replica, From: 2 * s, Accepted: accepted, To: accepted + after, Admitted: admitted}
+	}
+	window := series.Interval{From: s, To: 50 * s}
+	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.Attempt {
+		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, Held: held, Refusal: refusal, Admitted: accepted - window.From + admitted, Answer: answer}
+	}
+	for name, c := range map[string]struct {
+		attempts []series.Attempt
+		want     []connmodel.Attempt
+	}{
+		"the second of two waits": {
+			[]series.Attempt{ended("a", 5*ms, true), ended("a", 55*ms, true), ended("b", 75*ms, true), ended("gone before", 5*ms, true)},
+			[]connmodel.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms), seen(1, 0, 0, 0, 75*ms)},
+		},
+		"whichever that is": {
+			[]series.Attempt{ended("a", 55*ms, true), ended("a", 5*ms, true)},
+			[]connmodel.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms)},
+		},
+		"the limit is asked as late as a refusal comes": {
+			[]series.Attempt{ended("a", 400*ms, true), ended("a", 450*ms, true), ended("a", 300*ms, false)},
+			[]connmodel.Attempt{seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 350*ms, 100*ms)},
+		},
+		"but before the answer": {
+			[]series.Attempt{ended("a", 100*ms, true), ended("a", 300*ms, false)},
+			[]connmodel.Attempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
+		},
+	} {
+		fleet := &series.Fleet{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: c.attempts}
+		f := DefaultFleet(2, 10)
+		if diff := cmp.Diff(c.want, f.attempts(fleet, f.numbered(fleet, window), window)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+func TestProxiesHearOfAReplicaAsLateAsOfAnything(t *testing.T) {
+	t.Parallel()
+	const ms = time.Millisecond
+	starved := connmodel.Attempt{Replica: 0, At: s, Accepted: 300 * ms}
+	for name, c := range map[string]struct {
+		attempts []connmodel.Attempt
+		want     time.Duration
+	}{
+		"a starved machine":            {[]connmodel.Attempt{starved, {Replica: 1, At: 2 * s}}, 300 * ms},
+		"one of them tries it sooner":  {[]connmodel.Attempt{starved, {Replica: 1, At: s + 100*ms}}, 100 * ms},
+		"nobody tries it for a second": {[]connmodel.Attempt{{At: s, Accepted: ms}, {Replica: 1, At: 2 * s}}, ms},
+		"no attempt was recorded":      {nil, 0},
+	} {
+		if got := connmodel.ByBegin(c.attempts).Unheard(1, s); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package istiodautoscaled_test
+
+import (
+	"testing"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/istiod/istiodautoscaled"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+)
+
+const recorded = "testdata/without-behavior"
+
+func TestARealRecordingPasses(t *testing.T) {
+	t.Parallel()
+	enginetest.Pass(t, recorded)
+}
+
+func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+	t.Parallel()
+	enginetest.AlterBreaks(t, "one replica more", recorded, func(tp *enginetest.Tape) {
+		tp.Set(tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 6 }), 7, "spec", "replicas")
+	}, "sizes")
+	enginetest.AlterBreaks(t, "the metric is lost", recorded, func(tp *enginetest.Tape) {
+		lost := []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetExternalMetric"}}
+		for i := tp.StepBegin(istiodautoscaled.StepStorm); i < len(tp.Facts); i++ {
+			if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
+				tp.Set(i, lost, "status", "conditions")
+			}
+		}
+	}, "active")
+	enginetest.AlterBreaks(t, "nobody finds a new replica", recorded, func(tp *enginetest.Tape) {
+		for i, f := range tp.Facts {
+			if f.Connection != nil && f.Connection.Replica == "istiod-5" {
+				elsewhere := *f.Connection
+				elsewhere.Replica = "istiod-4"
+				tp.Facts[i].Connection = &elsewhere
+			}
+		}
+	}, "unused")
+}

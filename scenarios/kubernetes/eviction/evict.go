@@ -1,0 +1,127 @@
+package eviction
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+const created = http.StatusCreated
+
+// evict asks for one pod and returns the code of the answer. After a grant it waits
+// until the pod is gone.
+func (r *run) evict(ctx context.Context, name string) (code int, err error) {
+	if code, err = r.ask(ctx, name); code != created {
+		return code, err
+	}
+	return code, r.st.Recorder.WaitGone(ctx, workload.Pods, r.st.Namespace, name)
+}
+
+// ask asks for one pod, which then has its own grace period. A refusal by a spent budget
+// has no Retry-After, or client-go would ask again by itself.
+func (r *run) ask(ctx context.Context, name string) (code int, err error) {
+	err = r.st.Kube.PolicyV1().Evictions(r.st.Namespace).Evict(ctx, &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.st.Namespace, Name: name},
+	})
+	var refusal apierrors.APIStatus
+	switch {
+	case err == nil:
+		return created, nil
+	case errors.As(err, &refusal):
+		return int(refusal.Status().Code), nil
+	}
+	return 0, fmt.Errorf("evicting %s: %w", name, err)
+}
+
+func (r *run) makeNode(suffix string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		n, err := node(r.st.Namespace, suffix)
+		if err != nil {
+			return err
+		}
+		return r.st.Client.Create(ctx, n)
+	}
+}
+
+// cordon is what `kubectl drain` begins with. The pods get another node to go to only
+// now: before, this one had to hold them all.
+func (r *run) cordon(ctx context.Context) error {
+	if err := r.makeNode(refugeSuffix)(ctx); err != nil {
+		return err
+	}
+	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(r.st.Namespace, drainedSuffix)}}
+	return r.st.Client.Patch(ctx, n, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"unschedulable":true}}`)))
+}
+
+// onNode are the pods on the node to be drained. They are all the Deployment's, and so
+// `kubectl drain` passes none over.
+func (r *run) onNode(ctx context.Context) ([]string, error) {
+	list, err := r.st.Kube.CoreV1().Pods(r.st.Namespace).List(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.st.Namespace, drainedSuffix)).String(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, pod := range list.Items {
+		names = append(names, pod.Name)
+	}
+	return names, nil
+}
+
+// drain asks in rounds for all pods that are still on the node. kubectl asks for all at
+// once; here they are asked for one by one, and a round begins when the new pods of the
+// last one are ready, so that the order of the answers can be predicted.
+func (r *run) drain(ctx context.Context) error {
+	left, err := r.onNode(ctx)
+	if err != nil {
+		return err
+	}
+	for idle := 0; len(left) > 0; {
+		before := len(left)
+		if left, err = r.round(ctx, left); err != nil {
+			return err
+		}
+		if idle++; len(left) < before {
+			idle = 0
+		}
+		if len(left) == 0 || idle == r.Patience {
+			return nil
+		}
+		if err := r.st.Pass(ctx, r.Interval.Std()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// round asks for each pod once and returns those that were refused.
+func (r *run) round(ctx context.Context, pods []string) (left []string, err error) {
+	for _, pod := range pods {
+		code, err := r.evict(ctx, pod)
+		if err != nil {
+			return nil, err
+		}
+		if code == http.StatusTooManyRequests {
+			left = append(left, pod)
+		}
+		if err := r.running(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if r.Replacement == Never {
+		return left, nil
+	}
+	return left, r.startUp(ctx)
+}

@@ -1,0 +1,96 @@
+package kubernetesupgrade
+
+import (
+	"cmp"
+	"slices"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/k8supgrade"
+)
+
+// Inventory is what of a fleet a prediction depends on.
+type Inventory struct {
+	// Digest identifies the manifests: a run refuses others than were planned.
+	Digest  string   `json:"digest"`
+	Members []Member `json:"members"`
+	// Problems are what could not be read, LeftOut how many objects are not part of the run.
+	Problems []manifest.Remark `json:"problems,omitempty"`
+	LeftOut  int               `json:"leftOut,omitempty"`
+}
+
+// Member is one object that a controller looks after.
+type Member struct {
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	Place     string `json:"place"`
+	k8supgrade.Workload
+}
+
+// Key is "namespace/name".
+func (m Member) Key() string { return m.Namespace + "/" + m.Name }
+
+func (m Member) String() string { return m.Kind + " " + m.Key() }
+
+// looked are the kinds that controllers look after, with the resources that they are
+// recorded as.
+var looked = map[string]string{
+	"Deployment": "deployments.apps", "ReplicaSet": "replicasets.apps", "StatefulSet": "statefulsets.apps", "DaemonSet": "daemonsets.apps",
+	"Job": "jobs.batch", "CronJob": "cronjobs.batch",
+	"PodDisruptionBudget": "poddisruptionbudgets.policy", "HorizontalPodAutoscaler": "horizontalpodautoscalers.autoscaling",
+}
+
+func inventory(f *manifest.Workloads) *Inventory {
+	out := &Inventory{Digest: f.Digest, Problems: f.Problems, LeftOut: len(f.LeftOut)}
+	var scalers []manifest.Scaler
+	for _, o := range f.Objects {
+		if s, is := manifest.ScalerOf(o); is {
+			scalers = append(scalers, s)
+		}
+	}
+	for _, o := range f.Objects {
+		if looked[o.GetKind()] == "" {
+			continue
+		}
+		m := Member{Namespace: o.GetNamespace(), Name: o.GetName(), Place: o.Place(), Workload: k8supgrade.Workload{Kind: o.GetKind()}}
+		if m.Kind == "StatefulSet" {
+			spec := manifest.Mapping(o.Object, "spec")
+			strategy := manifest.Mapping(spec, "updateStrategy")
+			m.Replicas, m.Partition = number(spec["replicas"], 1), number(manifest.Mapping(strategy, "rollingUpdate")["partition"], 0)
+			m.Replicas = bounded(o, m.Replicas, scalers)
+			m.OnDelete = strategy["type"] == "OnDelete"
+		}
+		out.Members = append(out.Members, m)
+	}
+	return out
+}
+
+// bounded are the replicas that its autoscaler leaves it: that enforces its bounds without any
+// metric, unless there are 0 (pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler).
+func bounded(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
+	for _, s := range scalers {
+		if replicas > 0 && s.Scales(o) {
+			return max(s.Least, min(s.Most, replicas))
+		}
+	}
+	return replicas
+}
+
+func number(value any, fallback int) int {
+	switch n := value.(type) {
+	case int64:
+		return int(n)
+	case float64:
+		return int(n)
+	}
+	return fallback
+}
+
+// kinds are those that the fleet has, by name.
+func (i *Inventory) kinds() []string {
+	var out []string
+	for _, m := range i.Members {
+		out = append(out, m.Kind)
+	}
+	slices.SortFunc(out, cmp.Compare)
+	return slices.Compact(out)
+}

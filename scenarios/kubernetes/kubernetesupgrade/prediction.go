@@ -1,0 +1,171 @@
+package kubernetesupgrade
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/k8supgrade"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// GuardDisturbed counts what the change alone costs.
+const (
+	GuardDisturbed = "disturbed"
+	guardSentence  = "pods that end by the change of the control plane alone"
+)
+
+// key is the answer key of a fleet.
+type key struct {
+	*Params
+	changes []change
+}
+
+// Predict says of each object what the change of the control plane does to it.
+func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := *in.Params.(*Params)
+	if p.Inventory == nil && p.Fleet != "" {
+		return judge.Prediction{}, errors.New("the parameters do not say what the fleet has: plan the run again")
+	}
+	if p.Inventory == nil {
+		p.Inventory = inventory(generated(p.Copies))
+	}
+	k := key{&p, p.changes()}
+	return judge.Prediction{
+		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardDisturbed])}, Definitions: definitions(),
+		Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
+		Chart: judge.Chart{Window: k.window(), Panels: []judge.Panel{{
+			Title: "Pods that ended by the change of the control plane", Unit: "pods", Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
+		}}},
+	}, nil
+}
+
+// over is what a change does to an object: only controllers touch any.
+func (c change) over(m Member) k8supgrade.Outcome {
+	if c.part != cluster.ControllerManager {
+		return k8supgrade.Outcome{Effect: k8supgrade.Untouched}
+	}
+	return k8supgrade.Over(m.Workload, scenario.ModelVersion(c.from), scenario.ModelVersion(c.to))
+}
+
+// window is all of the time in which the control plane changes.
+func (k key) window() series.Window {
+	return series.Window{From: k.changes[0].step(stepStart), To: k.changes[len(k.changes)-1].step(stepWatch)}
+}
+
+func (k key) claims() []judge.Claim {
+	out := []judge.Claim{{
+		ID: "loaded", Sentence: "every object of the fleet was read, and taken by the API server",
+		Basis: []string{"formula: the list of problems is empty"}, Check: loaded{k},
+	}}
+	for _, c := range k.changes {
+		program := "cmd/" + c.part + " (" + scenario.ModelVersion(c.to) + ")"
+		out = append(out, judge.Claim{
+			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program}, Check: judge.Done{Step: c.step(stepStart)},
+		})
+		for _, kind := range k.Inventory.kinds() {
+			members := slices.DeleteFunc(slices.Clone(k.Inventory.Members), func(m Member) bool { return m.Kind != kind })
+			out = append(out, judge.Claim{
+				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program), Check: fates{c, members, k.Watch.Std()},
+			})
+		}
+	}
+	return out
+}
+
+func (c change) basis(members []Member, program string) []string {
+	var out []string
+	for _, m := range members {
+		out = append(out, c.over(m).Basis...)
+	}
+	if slices.Sort(out); len(out) == 0 {
+		return []string{program + ": nothing in it writes to an object that is as it was left"}
+	}
+	return slices.Compact(out)
+}
+
+func (k key) guard(limit float64) judge.Guard {
+	expected := 0.0
+	for _, c := range k.changes {
+		for _, m := range k.Inventory.Members {
+			expected += float64(c.over(m).Pods)
+		}
+	}
+	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit, Expected: &expected, Window: k.window()}
+}
+
+// computed counts the pods of the fleet that ended. It names no resources: a watch that was
+// cut hides no end of a pod that was there, only when it was.
+func (k key) computed(set *series.Set) []*series.Series {
+	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence}
+	in, ok := set.Resolve(k.window())
+	if !ok {
+		return []*series.Series{out}
+	}
+	r := newReader(set)
+	var ended []time.Duration
+	for _, m := range k.Inventory.Members {
+		ended = append(ended, r.observe(m, in).pods...)
+	}
+	slices.Sort(ended)
+	out.Points = []series.Point{{T: in.From}}
+	for i, t := range ended {
+		out.Points = append(out.Points, series.Point{T: t, Value: series.Number(float64(i + 1))})
+	}
+	return []*series.Series{out}
+}
+
+// tables are what is touched, release by release.
+func (k key) tables() []judge.Table {
+	touched := judge.Table{Title: "Objects that the change touches", Head: []string{"by", "object", "effect", "why", "what to do"}}
+	for _, c := range k.changes {
+		for _, m := range k.Inventory.Members {
+			if o := c.over(m); o.Effect != k8supgrade.Untouched {
+				touched.Rows = append(touched.Rows, []string{c.to, m.String(), told(o), o.Why, o.Advice})
+			}
+		}
+	}
+	if len(touched.Rows) == 0 {
+		return nil
+	}
+	return []judge.Table{touched}
+}
+
+func told(o k8supgrade.Outcome) string {
+	if o.Pods > 0 {
+		return fmt.Sprintf("%s, %d pods", o.Effect, o.Pods)
+	}
+	return string(o.Effect)
+}
+
+func (k key) notes() []string {
+	var out []string
+	for _, c := range k.changes {
+		if c.part == cluster.ControllerManager {
+			out = append(out, fmt.Sprintf("by %s: %s", c.to, fates{change: c, of: k.Inventory.Members}.Predicted()))
+		}
+	}
+	if n := len(k.Inventory.Problems); n > 0 {
+		out = append(out, fmt.Sprintf("%d documents are not loaded, the first is %s", n, k.Inventory.Problems[0]))
+	}
+	if k.Inventory.LeftOut > 0 {
+		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.LeftOut))
+	}
+	return out
+}
+
+// counted is such as "4 untouched, 3 restarted".
+func counted(n map[string]int) string {
+	var out []string
+	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted), otherwise, untold} {
+		if n[what] > 0 {
+			out = append(out, fmt.Sprintf("%d %s", n[what], what))
+		}
+	}
+	return strings.Join(out, ", ")
+}

@@ -1,0 +1,145 @@
+// Package kubernetesupgrade is the scenario kubernetes-upgrade: the control plane is
+// replaced by later releases while workloads lie still.
+package kubernetesupgrade
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Params are the scenario's parameters.
+type Params struct {
+	From    string            `json:"from" doc:"release that the fleet lives under"`
+	Through []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
+	To      string            `json:"to" doc:"release that takes its place in the end"`
+	Fleet   string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
+	Copies  int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
+	Calm    scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
+	Watch   scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
+	// Inventory is what was read of the fleet when the run was planned.
+	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
+}
+
+// Scenario is kubernetes-upgrade.
+type Scenario struct{}
+
+var (
+	_ scenario.Upgrader    = Scenario{}
+	_ scenario.Loader      = Scenario{}
+	_ scenario.Clusterwide = Scenario{}
+	_ scenario.Exclusive   = Scenario{}
+	_ scenario.GuardNames  = Scenario{}
+)
+
+func (Scenario) Name() string { return "kubernetes-upgrade" }
+
+func (Scenario) Summary() string {
+	return "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?"
+}
+
+// Needs: pods run wherever they are bound.
+func (Scenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (Scenario) Components(cluster.Capabilities) []string { return nil }
+
+func (Scenario) Clusterwide() bool { return true }
+
+// Exclusive: nobody else has a use for a control plane that changes.
+func (Scenario) Exclusive(any) bool { return true }
+
+func (Scenario) Defaults() any {
+	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, Calm: scenario.Duration(3 * time.Second), Watch: scenario.Duration(10 * time.Second)}
+}
+
+// releases are all in their order.
+func (p *Params) releases() []string {
+	return slices.Concat([]string{p.From}, p.Through, []string{p.To})
+}
+
+func (Scenario) Releases(params any) map[string][]string {
+	return map[string][]string{scenario.Kubernetes: params.(*Params).releases()}
+}
+
+// ownNamespace is where objects without a namespace go.
+const ownNamespace = "drill"
+
+func (p *Params) read() (*manifest.Workloads, error) {
+	if p.Fleet == "" {
+		return generated(p.Copies), nil
+	}
+	return manifest.ReadWorkloads(p.Fleet, ownNamespace)
+}
+
+// Load reads the fleet, and takes down what the prediction depends on.
+func (Scenario) Load(params any, dir func(string) string) error {
+	p := params.(*Params)
+	p.Fleet = manifest.Locate(dir("fleet"), p.Fleet)
+	f, err := p.read()
+	if err != nil {
+		return scenario.Refuse("fleet", "%v", err)
+	}
+	p.Inventory = inventory(f)
+	return nil
+}
+
+// Check refuses what the version skew policy does: a control plane goes up, by one minor
+// version at a time (https://kubernetes.io/releases/version-skew-policy/).
+func (Scenario) Check(params any, _ map[string]string) error {
+	p := params.(*Params)
+	all := p.releases()
+	for i, release := range all {
+		field := "to"
+		if i < len(all)-1 {
+			field = "through"
+		}
+		if i == 0 {
+			field = "from"
+		}
+		if err := scenario.CheckRelease(field, release); err != nil {
+			return err
+		}
+		if i == 0 {
+			continue
+		}
+		switch before := all[i-1]; {
+		case semver.Compare(scenario.ModelVersion(release), scenario.ModelVersion(before)) < 0:
+			return scenario.Refuse(field, "%s is older than %s: a control plane is not taken back", release, before)
+		case minor(release)-minor(before) > 1:
+			return scenario.Refuse(field, "%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d", release, minor(release)-minor(before), before, minor(before)+1)
+		}
+	}
+	return nil
+}
+
+// minor is 34 for v1.34.3.
+func minor(release string) int {
+	_, number, _ := strings.Cut(semver.MajorMinor(scenario.ModelVersion(release)), ".")
+	n, _ := strconv.Atoi(number)
+	return n
+}
+
+// Expected is the script's own times, half a minute for each part that is replaced, and
+// some for each workload.
+func (Scenario) Expected(params any) time.Duration {
+	p := params.(*Params)
+	changes := 2 * time.Duration(len(p.releases())-1)
+	members := 0
+	if p.Inventory != nil {
+		members = len(p.Inventory.Members)
+	}
+	return 20*time.Second + changes*(p.Watch.Std()+p.Calm.Std()+5*time.Second) + time.Duration(members)*300*time.Millisecond
+}
+
+func (Scenario) Guards() map[string]string {
+	return map[string]string{GuardDisturbed: guardSentence}
+}

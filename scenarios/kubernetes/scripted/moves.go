@@ -1,0 +1,51 @@
+// Package scripted is the scenarios deployment and statefulset: any script on a workload of
+// Kubernetes' own, and the search for the shortest script after which something goes wrong.
+package scripted
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// The verbs of a script. Those that end in N take a number.
+const (
+	Update    = "update"
+	BadUpdate = "bad update" // to a version whose pods never become ready
+	RollBack  = "roll back"  // to the template before this one
+	Break     = "break"      // the pods of the template's version are not ready any more, for good
+	Scale     = "scale N"
+	Partition = "partition N"
+	Delete    = "delete N" // the pod at an ordinal
+)
+
+// Vocabulary is the moves that a search makes, for people.
+const Vocabulary = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
+
+type move struct {
+	verb string
+	n    int
+}
+
+func (m move) String() string { return strings.Replace(m.verb, "N", strconv.Itoa(m.n), 1) }
+
+func parse(text string, verbs []string) (move, error) {
+	words := strings.Fields(text)
+	out := move{verb: strings.Join(words, " ")}
+	numbered := false
+	if len(words) == 2 {
+		if n, err := strconv.Atoi(words[1]); err == nil && n >= 0 {
+			out, numbered = move{words[0] + " N", n}, true
+		}
+	}
+	if !numbered && len(words) > 0 && slices.Contains(verbs, words[0]+" N") {
+		return out, fmt.Errorf("%q: expected a number of 0 or more, such as %s 2", text, words[0])
+	}
+	if !slices.Contains(verbs, out.verb) {
+		return out, fmt.Errorf("unknown move %q%s, expected one of %s", text, suggest.Hint(out.verb, verbs), strings.Join(verbs, ", "))
+	}
+	return out, nil
+}

@@ -1,0 +1,116 @@
+package scripted
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// Guards says what each guard limits.
+func (base) Guards() map[string]string {
+	return map[string]string{
+		workload.Gap:   workload.GapSentence,
+		workload.Short: "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
+	}
+}
+
+// Predict plays the script on the model.
+func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
+	c, err := courseOf(in.Params, in.Versions)
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	all := series.Window{From: c.legs[0].steps(0).From, To: workload.StepQuiet}
+	out := c.key(in, c, all)
+	floor, least := c.start.floor, c.start.rest.ready()
+	for i, l := range c.legs {
+		out.Claims = append(out.Claims, l.claims(i)...)
+		floor, least = min(floor, l.floor), min(least, l.least())
+	}
+	out.Claims = append(out.Claims, workload.QuietClaim(pods{want: c.census()}.Series(), in.Params.(subject).plot().Quiet.Std()))
+	out.Definitions = append(out.Definitions, workload.GapDefinition(), series.Definition{
+		Name: workload.Short, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
+		Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
+	})
+	guard := func(id string, worst int) judge.Guard {
+		return judge.Guard{ID: id, Sentence: b.Guards()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
+			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
+	}
+	out.Guards = []judge.Guard{guard(workload.Gap, 1-least), guard(workload.Short, floor-least)}
+	if last := c.back(0); last.stuck() {
+		out.Notes = append(out.Notes, "stuck: "+last.stays())
+	}
+	out.Chart = c.chart(all)
+	return out, nil
+}
+
+// least is how few pods are ready after the move.
+func (l leg) least() int {
+	n := min(l.answer.ready(), l.rest.ready())
+	if l.dip.by.Line > 0 {
+		return min(n, l.dip.ready)
+	}
+	return n
+}
+
+func (l leg) claims(i int) []judge.Claim {
+	id, steps := strings.ReplaceAll(l.steps(i).From, " ", "-"), l.steps(i)
+	basis := []string{l.decided.String()}
+	return []judge.Claim{
+		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
+			Basis: basis, Check: pods{l.answer, series.Window{From: steps.From, To: steps.From}}},
+		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis, Check: pods{l.rest, steps}},
+	}
+}
+
+func (c *course) chart(all series.Window) judge.Chart {
+	ready, live := judge.Panel{Title: "ready", Unit: "pods"}, judge.Panel{Title: "pods that exist", Unit: "pods"}
+	for _, v := range c.versions {
+		ready.Lines = append(ready.Lines, judge.Line{Series: workload.ReadyOf(v), Label: v})
+		live.Lines = append(live.Lines, judge.Line{Series: workload.LiveOf(v), Label: v})
+	}
+	ready.Lines = append(ready.Lines, judge.Line{Series: workload.Ready, Label: "total"})
+	return judge.Chart{Window: all, Panels: []judge.Panel{ready, live}}
+}
+
+// pods checks those at the end of a window.
+type pods struct {
+	want   census
+	window series.Window
+}
+
+func (p pods) Predicted() string { return p.want.String() }
+
+func (p pods) Series() (out []string) {
+	for i := range p.want {
+		out = append(out, workload.ReadyOf(version(i)), workload.LiveOf(version(i)))
+	}
+	return out
+}
+
+func (p pods) Eval(set *series.Set) (out judge.Finding, err error) {
+	got := make(census, len(p.want))
+	for i, name := range p.Series() {
+		want, into := p.want[i/2].ready, &got[i/2].ready
+		if i%2 == 1 {
+			want, into = p.want[i/2].live, &got[i/2].live
+		}
+		one, err := judge.Final{Of: name, Want: series.Number(float64(want)), Window: p.window}.Eval(set)
+		if err != nil || one.Status != judge.Held && one.Status != judge.Broken {
+			return one, err
+		}
+		if *into, err = strconv.Atoi(one.Observed); err != nil {
+			return one, fmt.Errorf("%s: %w", name, err)
+		}
+		if out.Status != judge.Broken {
+			out = one
+		}
+	}
+	out.Observed = got.String()
+	return out, nil
+}

@@ -1,0 +1,107 @@
+package scripted
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// An actor makes moves on a real workload.
+type actor interface {
+	Deploy(ctx context.Context, version string) error
+	do(ctx context.Context, l leg) error
+	Still(ctx context.Context, limit time.Duration) error
+	Finish(ctx context.Context, quiet time.Duration) error
+}
+
+// steps are the two of the i-th leg.
+func (l leg) steps(i int) series.Window {
+	return series.Window{From: fmt.Sprintf("%d %s", i+1, l.move), To: fmt.Sprintf("%d pods become ready", i+1)}
+}
+
+// Script makes each move, and waits for the pods that the model has then.
+func (base) Script(ctx context.Context, params any, st *driver.Stage) error {
+	c, err := courseOf(params, st.Versions)
+	if err != nil {
+		return err
+	}
+	s := params.(subject)
+	_, pod := s.size()
+	startup := s.plot().Startup.Std()
+	r := run{s.actor(st), st, c.versions, startup, workload.ControlLimit + time.Duration(greatest(s))*(pod+startup+time.Second)}
+	if err := r.Deploy(ctx, workload.V1); err != nil {
+		return err
+	}
+	if err := r.Still(ctx, r.limit); err != nil { // ReplicaSets are ordered by the second of their birth
+		return err
+	}
+	for i, l := range c.legs {
+		if err := st.Step(ctx, l.steps(i).From, func(ctx context.Context) error { return r.move(ctx, l) }); err != nil {
+			return err
+		}
+		if err := st.Step(ctx, l.steps(i).To, func(ctx context.Context) error { return r.ready(ctx, l) }); err != nil {
+			return err
+		}
+	}
+	return r.Finish(ctx, s.plot().Quiet.Std())
+}
+
+type run struct {
+	actor
+	st             *driver.Stage
+	versions       []string
+	startup, limit time.Duration
+}
+
+func (r run) move(ctx context.Context, l leg) error {
+	for _, v := range l.good {
+		r.st.Readiness.Freeze(v)
+	}
+	if l.verb == Break {
+		r.st.Readiness.Hold(l.template, 0)
+	} else if err := r.do(ctx, l); err != nil {
+		return err
+	}
+	return r.await(ctx, l.answer)
+}
+
+func (r run) ready(ctx context.Context, l leg) error {
+	for _, v := range l.good {
+		r.st.Readiness.After(v, r.startup)
+	}
+	return r.await(ctx, l.rest)
+}
+
+// await waits until the controller rests with these pods.
+func (r run) await(ctx context.Context, want census) error {
+	for begin := r.st.Clock.Now(); r.st.Clock.Since(begin) < r.limit; {
+		there := r.has(want)
+		if err := r.Still(ctx, r.limit); err != nil || there && r.has(want) {
+			return err
+		}
+	}
+	return fmt.Errorf("pods %s: %w within %s", want, driver.ErrNotReached, r.limit)
+}
+
+// has says whether these are the pods, and none terminates.
+func (r run) has(want census) bool {
+	now := make(census, len(r.versions))
+	for _, o := range r.st.Recorder.Objects(workload.Pods, r.st.Namespace) {
+		var v series.View
+		if json.Unmarshal(o.Body, &v) != nil || v.Metadata.DeletionTimestamp != "" {
+			return false
+		}
+		if i := slices.Index(r.versions, v.Metadata.Labels[driver.VersionLabel]); i >= 0 {
+			if now[i].live++; v.Is("Ready", "True") {
+				now[i].ready++
+			}
+		}
+	}
+	return now.String() == want.String()
+}

@@ -1,0 +1,128 @@
+package scripted
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/testutil/tier"
+)
+
+func paramsOf(t testing.TB, of scenario.Scenario, set string) any {
+	t.Helper()
+	params := of.Defaults()
+	if err := json.Unmarshal([]byte(set), params); err != nil {
+		t.Fatal(err)
+	}
+	return params
+}
+
+func TestTheShortestScriptIsFound(t *testing.T) {
+	t.Parallel()
+	const parallel = `{"policy":"Parallel"}`
+	for _, c := range []struct {
+		of                        scenario.Scenario
+		set, releases, what, want string
+	}{
+		{Deployment{}, `{}`, "v1.34.3", "gap", ""},
+		{Deployment{}, `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
+		{Deployment{}, `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
+		{Deployment{}, `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
+		{StatefulSet{}, `{}`, "v1.34.3", Stuck, "bad update, update"},
+		{StatefulSet{}, `{}`, "v1.34.3", "gap", "bad update, scale 1"},
+		{StatefulSet{}, parallel, "v1.34.3", Stuck, ""},
+		{StatefulSet{}, parallel, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
+		{StatefulSet{}, `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0", Stuck, "bad update, update"},
+		{StatefulSet{}, parallel, "v1.34.3 v1.35.4", Otherwise, ""},
+	} {
+		got := ""
+		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), Usual()}).Run(t.Context(), 5).Found {
+			if f.What.What == c.what && got == "" {
+				got = strings.Join(f.Moves, ", ")
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s %s on %s: %s after %q, want %q", c.of.Name(), c.set, c.releases, c.what, got, c.want)
+		}
+	}
+}
+
+// Scripts that lead to the same form are left out: playing them all finds no more, nor sooner.
+func TestLeavingScriptsOutLosesNothing(t *testing.T) {
+	t.Parallel()
+	moves := 3
+	if tier.Wide.Wanted() {
+		moves++
+	}
+	for _, params := range []any{
+		paramsOf(t, Deployment{}, `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
+		paramsOf(t, StatefulSet{}, `{"partition":1}`),
+		paramsOf(t, StatefulSet{}, `{"policy":"Parallel"}`),
+	} {
+		s := Search{params, []string{"v1.34.3"}, Usual()}
+		all, forms := map[Kind]int{}, map[string]bool{}
+		var walk func(script []string)
+		walk = func(script []string) {
+			on := s.play(script)
+			if on == nil {
+				return
+			}
+			forms[form(on)] = true
+			for _, k := range s.faults(on) {
+				if all[k] == 0 || len(script) < all[k] {
+					all[k] = len(script)
+				}
+			}
+			for _, m := range s.moves(on[0]) {
+				if len(script) < moves {
+					walk(append(slices.Clone(script), m.String()))
+				}
+			}
+		}
+		walk(nil)
+		result, got := s.Run(t.Context(), moves), map[Kind]int{}
+		for _, f := range result.Found {
+			got[f.What] = len(f.Moves)
+		}
+		if !maps.Equal(got, all) || result.States != len(forms) {
+			t.Errorf("%+v: %v in %d states, want %v in %d", params, got, result.States, all, len(forms))
+		}
+	}
+}
+
+func TestMovesThatCannotBeAreNamed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		of           scenario.Scenario
+		script, want string
+	}{
+		{Deployment{}, ``, "0 moves, expected 1 to 20"},
+		{Deployment{}, `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
+		{Deployment{}, `"roll back"`, "no update to roll back"},
+		{Deployment{}, `"delete 1"`, "unknown move"},
+		{Deployment{}, `"scale N"`, "expected a number"},
+		{Deployment{}, `"scale 0"`, "expected 1 to 3000 replicas"},
+		{StatefulSet{}, `"delete 3"`, "no pod at ordinal 3"},
+		{StatefulSet{}, `"bad update","break"`, "v2 has no ready pod"},
+	} {
+		if err := c.of.Check(paramsOf(t, c.of, `{"script":[`+c.script+`]}`), nil); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", c.script, err, c.want)
+		}
+	}
+}
+
+func FuzzMove(f *testing.F) {
+	f.Add("scale  15")
+	f.Add("bad update")
+	f.Fuzz(func(t *testing.T, text string) {
+		verbs := statefulModel{}.verbs()
+		if m, err := parse(text, verbs); err == nil {
+			if again, err := parse(m.String(), verbs); err != nil || again != m {
+				t.Errorf("%q is %v, and then %v, %v", text, m, again, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,180 @@
+package scripted
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/sourceref"
+	"reckon.dev/reckon/harness/model/statefulset"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// StatefulSet is the scenario statefulset.
+type StatefulSet struct{ base }
+
+func (StatefulSet) Name() string { return "statefulset" }
+
+func (StatefulSet) Summary() string {
+	return "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods"
+}
+
+func (StatefulSet) Defaults() any {
+	return &statefulParams{workload.DefaultStatefulSet(3), defaultPlot(BadUpdate, RollBack, "delete 2")}
+}
+
+// mostOrdinals leaves the greatest set that can be asked for room to grow.
+const mostOrdinals = 100
+
+type statefulParams struct {
+	workload.StatefulSet
+	Plot
+}
+
+func (p *statefulParams) size() (int, time.Duration) { return p.Replicas, p.Linger.Std() }
+
+func (p *statefulParams) model(versions map[string]string) (model, error) {
+	rules, spec := p.Model(versions)
+	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p}, nil
+}
+
+type statefulModel struct {
+	*statefulset.World
+	rules  statefulset.Rules
+	params *statefulParams
+}
+
+func (statefulModel) verbs() []string {
+	return []string{Update, BadUpdate, RollBack, Break, Scale, Partition, Delete}
+}
+
+func (s statefulModel) do(m move, version string) error {
+	switch m.verb {
+	case Scale:
+		s.Change(func(spec *statefulset.Spec) { spec.Replicas = m.n })
+		return checkSize(m.n, mostOrdinals)
+	case Partition:
+		s.Change(func(spec *statefulset.Spec) { spec.Partition = m.n })
+		if m.n > mostOrdinals {
+			return fmt.Errorf("expected a partition of 0 to %d, got %d", mostOrdinals, m.n)
+		}
+	case Delete:
+		if s.Tell(statefulset.Terminating, m.n) != nil {
+			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
+		}
+	case Break:
+		for ordinal, pod := range s.Pods() {
+			if pod.Revision == version && pod.Ready {
+				_ = s.Tell(statefulset.Unready, ordinal) // any ready pod can
+			}
+		}
+	default:
+		s.Deploy(version)
+	}
+	return nil
+}
+
+func (s statefulModel) settle(good []string) (out dip) {
+	s.ResetTrace()
+	s.Settle(func(_ int, version string) bool { return !slices.Contains(good, version) })
+	trace := s.Trace()
+	before := trace.Start
+	for _, row := range trace.Rows {
+		// Which pods go when a set shrinks is not the controller's choice.
+		if row.ReadyPods() < before.ReadyPods() && row.Why == statefulset.WhyUpdate {
+			out = out.or(dip{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdate)})
+		}
+		before = row
+	}
+	return out
+}
+
+func (s statefulModel) pods(version string) (n count) {
+	for _, pod := range s.Pods() {
+		if pod.Revision == version {
+			if n.live++; pod.Ready {
+				n.ready++
+			}
+		}
+	}
+	return n
+}
+
+func (s statefulModel) floor() int {
+	spec := s.Set().Spec
+	return max(0, spec.Replicas-s.rules.MaxUnavailableOf(spec))
+}
+
+func (s statefulModel) pending() (bool, sourceref.Basis) {
+	set, pods := s.Set(), s.Pods()
+	pending := len(pods) != set.Spec.Replicas
+	for i := set.Spec.Partition; i < set.Spec.Replicas; i++ {
+		pending = pending || pods[i].Revision != set.Template || !pods[i].Ready
+	}
+	switch {
+	case !pending:
+		return false, s.rules.Basis(statefulset.RulePartition)
+	case set.Spec.Policy == statefulset.Parallel:
+		return true, s.rules.Basis(statefulset.RuleBudget)
+	}
+	return true, s.rules.Basis(statefulset.RuleOrdered)
+}
+
+func (s statefulModel) form() string {
+	set := s.Set()
+	return fmt.Sprintln(set.Spec.Replicas, set.Spec.Partition, set.Current, statefulset.Row{Pods: s.Pods()}.PodsString())
+}
+
+func (s statefulModel) more() []move {
+	return []move{{Partition, 0}, {Partition, s.params.Partition}, {Delete, 0}, {Delete, s.Set().Spec.Replicas - 1}}
+}
+
+func (s statefulModel) key(in scenario.Input, c *course, _ series.Window) judge.Prediction {
+	out := s.params.Prediction(in.Versions)
+	out.Definitions = workload.StatefulDefinitions(0, nil, c.versions...)
+	return out
+}
+
+func (p *statefulParams) actor(st *driver.Stage) actor {
+	return statefulActor{workload.StatefulScript{StatefulSet: p.StatefulSet, Stage: st}}
+}
+
+type statefulActor struct{ workload.StatefulScript }
+
+func (a statefulActor) do(ctx context.Context, l leg) error {
+	switch l.verb {
+	case Scale:
+		return a.Patch(ctx, fmt.Sprintf(`{"spec":{"replicas":%d}}`, l.n))
+	case Partition:
+		return a.MovePartition(ctx, l.n)
+	case Delete:
+		pod := &corev1.Pod{}
+		pod.Namespace, pod.Name = a.Stage.Namespace, workload.PodName(l.n)
+		return a.Stage.Client.Delete(ctx, pod)
+	}
+	return a.Apply(ctx, l.template)
+}
+
+// Still waits until the controller has seen the last move, and nothing changes.
+func (a statefulActor) Still(ctx context.Context, limit time.Duration) error {
+	var set appsv1.StatefulSet
+	if err := a.Stage.Client.Get(ctx, client.ObjectKey{Namespace: a.Stage.Namespace, Name: workload.Name}, &set); err != nil {
+		return err
+	}
+	err := a.Stage.Until(ctx, "our last write observed", workload.StatefulSets, limit, func(v *series.View) bool {
+		return int64(v.Metadata.Generation) >= set.Generation && workload.Observed(v)
+	})
+	if err != nil {
+		return err
+	}
+	return a.StatefulScript.Still(ctx, time.Second/2, limit)
+}

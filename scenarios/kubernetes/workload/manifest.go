@@ -1,0 +1,365 @@
+package workload
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// OwnDeployment is what parameters embed that are about a Deployment.
+type OwnDeployment struct {
+	File   string  `json:"deployment,omitempty" doc:"manifest of a Deployment of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets, with the budget and the autoscaler beside it"`
+	Origin *Origin `json:"origin,omitempty" derived:"yes"`
+}
+
+// OwnStatefulSet is what parameters embed that are about a StatefulSet.
+type OwnStatefulSet struct {
+	File   string  `json:"statefulset,omitempty" doc:"manifest of a StatefulSet of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
+	Origin *Origin `json:"origin,omitempty" derived:"yes"`
+}
+
+// Origin is where values were read.
+type Origin struct {
+	// Of is such as "shop/web of web.yaml:1".
+	Of string `json:"of"`
+	// Fields are the places in the manifest of the parameters that it has set.
+	Fields map[string]string `json:"fields"`
+	Notes  []string          `json:"notes,omitempty"`
+}
+
+// Remarks are those of a prediction that is about a manifest's values.
+func (o *Origin) Remarks() []string {
+	if o == nil {
+		return nil
+	}
+	return append([]string{"values are those of " + o.Of}, o.Notes...)
+}
+
+// An owner is parameters that a manifest can say.
+type owner interface {
+	own() (kind, file string, origin **Origin)
+}
+
+func (o *OwnDeployment) own() (string, string, **Origin)  { return "Deployment", o.File, &o.Origin }
+func (o *OwnStatefulSet) own() (string, string, **Origin) { return "StatefulSet", o.File, &o.Origin }
+
+// Load reads the manifest that the parameters name, if they do, and lets it set those that
+// are not given. Given also says in what directory a parameter's file is.
+func Load(params any, given func(param string) (dir string, ok bool)) error {
+	o, ok := params.(owner)
+	if !ok {
+		return nil
+	}
+	kind, file, origin := o.own()
+	if file == "" {
+		return nil
+	}
+	param := strings.ToLower(kind)
+	dir, _ := given(param)
+	r, err := find(kind, file, dir)
+	if err == nil && manifest.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate", r.Of)
+	}
+	if err == nil && manifest.Text(r.object.Object, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
+			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Of)
+	}
+	if _, said := given("maxReplicas"); err == nil && !said && r.Values["maxReplicas"] == nil &&
+		slices.ContainsFunc(scenario.Describe(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
+		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Of)
+	}
+	if err == nil {
+		r.Fields, err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
+	}
+	if err != nil {
+		return scenario.Refuse(param, "%v", err)
+	}
+	*origin = &r.Origin
+	return nil
+}
+
+// Blame says of a parameter that cannot be used, and that a manifest has set, where it
+// stands there.
+func Blame(params any, err error) error {
+	o, ok := params.(owner)
+	bad, isField := errors.AsType[*scenario.FieldError](err)
+	if !ok || !isField {
+		return err
+	}
+	kind, _, origin := o.own()
+	if *origin == nil || (*origin).Fields[bad.Field] == "" {
+		return err
+	}
+	return scenario.Refuse(strings.ToLower(kind), "%s: %s: %s", (*origin).Of, (*origin).Fields[bad.Field], bad.Msg)
+}
+
+// A Manifest is a StatefulSet, a Deployment or what a Rollout has of one, with what stands beside it.
+type Manifest struct {
+	Origin
+	// Values are those of the parameters that it says.
+	Values map[string]any
+	Pod    corev1.PodSpec
+
+	object  manifest.Object
+	objects []manifest.Object
+	// from are other objects by the parameters that they say.
+	from map[string]manifest.Object
+}
+
+// Read reads an object with the template of its pods, and of others the budgets and the autoscaler that are about it.
+func Read(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
+	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Place())
+	m := &Manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]manifest.Object{}}
+	read := m.deployment
+	if o.GetKind() == "StatefulSet" {
+		read = m.statefulSet
+	}
+	if err := cmp.Or(read(), m.pods(template), m.autoscaler()); err != nil {
+		return nil, fmt.Errorf("%s: %w", m.Of, err)
+	}
+	return m, nil
+}
+
+// From is the object that says a parameter.
+func (m *Manifest) From(param string) manifest.Object {
+	if o, other := m.from[param]; other {
+		return o
+	}
+	return m.object
+}
+
+// Text is a parameter's value as the manifest has it.
+func (m *Manifest) Text(param string) string {
+	raw, _ := json.Marshal(m.Values[param]) // was read from JSON
+	return strings.Trim(string(raw), `"`)
+}
+
+// find reads the file and chooses the object: the only one of its kind, or that of a name.
+func find(kind, named, dir string) (*Manifest, error) {
+	path, name, _ := strings.Cut(named, "#")
+	if dir != "" && path != manifest.Stdin && !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	all, err := manifest.ReadWorkloads(path, "")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	notes, err := manifest.Review(all.Problems)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	var found []manifest.Object
+	for _, o := range all.Objects {
+		if o.GetKind() != kind {
+			continue
+		}
+		full := strings.TrimPrefix(o.String(), kind+" ")
+		if names = append(names, full); name == "" || name == full || name == o.GetName() {
+			found = append(found, o)
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return nil, fmt.Errorf("%s has no %s", path, kind)
+	case len(found) == 0:
+		return nil, fmt.Errorf("%s has no %s %s%s; there are %s", path, kind, name, suggest.Hint(name, names), strings.Join(names, ", "))
+	case len(found) > 1:
+		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
+	}
+	m, err := Read(found[0], manifest.Mapping(found[0].Object, "spec", "template"), append(all.Objects, all.Keda...))
+	if err != nil {
+		return nil, err
+	}
+	// A misspelt field may be why an autoscaler or a PDB does not seem to belong to the workload.
+	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o manifest.Object) bool { return !manifest.IsCompanion(o) })
+	m.Notes = slices.Concat(m.Notes, manifest.FieldNotes(m.object), manifest.FieldNotes(companions...), notes)
+	return m, nil
+}
+
+// Fill sets the parameters that nobody gave, and returns their places in the manifest.
+func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string, error) {
+	set, fields := map[string]any{}, map[string]string{}
+	for _, p := range scenario.Describe(params) {
+		value, said := m.Values[p.Name]
+		if !said || given(p.Name) {
+			continue
+		}
+		if p.Type == "bool" { // whether there is a budget
+			value = value != "none"
+		}
+		set[p.Name], fields[p.Name] = value, m.Fields[p.Name]
+	}
+	raw, err := json.Marshal(set)
+	if err == nil {
+		err = json.Unmarshal(raw, params)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", m.Of, err)
+	}
+	return fields, nil
+}
+
+func (m *Manifest) set(param, field string, value any) {
+	m.Values[param], m.Fields[param] = value, field
+}
+
+func or[T any](value *T, fallback T) T {
+	if value == nil {
+		return fallback
+	}
+	return *value
+}
+
+// deployment reads values with the API's own defaults
+// (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
+func (m *Manifest) deployment() error {
+	d := appsv1.Deployment{}
+	if err := manifest.Typed(m.object.Object, &d); err != nil {
+		return err
+	}
+	if d.Spec.Paused {
+		m.Notes = append(m.Notes, "spec.paused holds every update back: this is what happens once it is resumed")
+	}
+	usual := DefaultDeployment(int(or(d.Spec.Replicas, 1)))
+	m.set("replicas", "spec.replicas", usual.Replicas)
+	m.set("strategy", "spec.strategy.type", usual.Strategy)
+	if d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
+		m.set("strategy", "spec.strategy.type", Recreate)
+	}
+	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", usual.MaxSurge)
+	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", usual.MaxUnavailable)
+	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxSurge != nil {
+		m.Values["maxSurge"] = *r.MaxSurge
+	}
+	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxUnavailable != nil {
+		m.Values["maxUnavailable"] = *r.MaxUnavailable
+	}
+	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
+	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds", or(d.Spec.ProgressDeadlineSeconds, int32(usual.ProgressDeadlineSeconds)))
+	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", or(d.Spec.RevisionHistoryLimit, int32(usual.RevisionHistoryLimit)))
+	return nil
+}
+
+func (m *Manifest) statefulSet() error {
+	s := appsv1.StatefulSet{}
+	if err := manifest.Typed(m.object.Object, &s); err != nil {
+		return err
+	}
+	m.set("replicas", "spec.replicas", int(or(s.Spec.Replicas, 1)))
+	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
+		m.Notes = append(m.Notes, fmt.Sprintf("ordinals count from 0 here, which is your pod %d", o.Start))
+	}
+	policy := s.Spec.PodManagementPolicy
+	if policy == "" {
+		policy = appsv1.OrderedReadyPodManagement
+	}
+	m.set("policy", "spec.podManagementPolicy", policy)
+	if r := s.Spec.UpdateStrategy.RollingUpdate; r != nil {
+		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", or(r.Partition, 0))
+		if r.MaxUnavailable != nil {
+			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
+		}
+	}
+	return nil
+}
+
+func (m *Manifest) pods(template map[string]any) error {
+	if n, _ := m.Values["replicas"].(int); n < 0 {
+		return fmt.Errorf("spec.replicas is %d, expected 0 or more", n)
+	}
+	var t corev1.PodTemplateSpec
+	if err := manifest.Typed(template, &t); err != nil {
+		return err
+	}
+	m.Pod = t.Spec
+	m.preStop(m.Pod)
+	return m.budgets(t.Labels)
+}
+
+// preStop is the longest sleep before SIGTERM, of which real pods make something.
+func (m *Manifest) preStop(pod corev1.PodSpec) {
+	for _, c := range pod.Containers {
+		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
+			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
+		}
+	}
+}
+
+// budgets looks for those that select the pods.
+func (m *Manifest) budgets(of map[string]string) error {
+	found := 0
+	m.Values["budget"] = "none"
+	for _, o := range m.objects {
+		if o.GetKind() != "PodDisruptionBudget" || o.GetNamespace() != m.object.GetNamespace() {
+			continue
+		}
+		b := policyv1.PodDisruptionBudget{}
+		if err := manifest.Typed(o.Object, &b); err != nil {
+			return fmt.Errorf("%s: %w", o, err)
+		}
+		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+		if err != nil {
+			return fmt.Errorf("%s: spec.selector: %w", o, err)
+		}
+		if !selector.Matches(labels.Set(of)) {
+			continue
+		}
+		found++
+		m.from["limit"], m.from["budgets"] = o, o
+		at := " of PodDisruptionBudget " + o.GetName()
+		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable, "maxUnavailable": b.Spec.MaxUnavailable} {
+			if limit != nil {
+				m.set("budget", "spec."+field+at, field)
+				m.set("limit", "spec."+field+at, *limit)
+			}
+		}
+		if b.Spec.UnhealthyPodEvictionPolicy != nil {
+			m.set("unhealthyPodEvictionPolicy", "spec.unhealthyPodEvictionPolicy"+at, *b.Spec.UnhealthyPodEvictionPolicy)
+		}
+	}
+	m.set("budgets", "the number of budgets that select its pods", max(1, found))
+	return nil
+}
+
+// autoscaler looks for one that scales the object.
+func (m *Manifest) autoscaler() error {
+	for _, o := range m.objects {
+		s, is := manifest.ScalerOf(o)
+		if !is || !s.Scales(m.object) {
+			continue
+		}
+		least, by := max(1, s.Least), o.GetKind()+" "+o.GetName()
+		if s.Most < least {
+			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MostAt, by, least)
+		}
+		m.set("minReplicas", s.LeastAt+" of "+by, least)
+		m.set("maxReplicas", s.MostAt+" of "+by, s.Most)
+		if manifest.Mapping(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
+			m.Notes = append(m.Notes, fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them", m.Values["replicas"], by))
+			return nil
+		}
+		m.set("field", "spec.replicas", "absent")
+		m.set("replicas", m.Fields["minReplicas"], least)
+		m.from["replicas"] = o
+		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", least, by))
+		return nil
+	}
+	return nil
+}

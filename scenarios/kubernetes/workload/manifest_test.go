@@ -1,0 +1,79 @@
+package workload_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/model/deployment"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// people keeps manifests in shapes that people have.
+const people = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: bare}
+spec: {selector: {matchLabels: {app: bare}}, template: {metadata: {labels: {app: bare}}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 20
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 10%}}
+  minReadySeconds: 5
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: scaled}
+spec: {strategy: {type: Recreate}, selector: {matchLabels: {app: scaled}}, template: {metadata: {labels: {app: scaled}}}}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: scaled}
+spec: {minReplicas: 3, maxReplicas: 30, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: scaled}}
+`
+
+func TestAManifestSaysWhatNobodySets(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "all.yaml")
+	if err := os.WriteFile(file, []byte(people), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		want   func(d *workload.Deployment)
+		refuse string
+	}{
+		"bare": {want: func(d *workload.Deployment) { d.Replicas = 1 }},
+		"web": {want: func(d *workload.Deployment) {
+			d.Replicas, d.MaxSurge, d.MaxUnavailable, d.MinReadySeconds = 20, deployment.Int(0), deployment.Percent(10), 5
+		}},
+		"scaled": {want: func(d *workload.Deployment) { d.Replicas, d.Strategy = 3, workload.Recreate }},
+		"Web":    {refuse: `has no Deployment Web, did you mean "web"?`},
+		"":       {refuse: "has 3 Deployments: say which"},
+	} {
+		got, want := workload.DefaultDeployment(7), workload.DefaultDeployment(7)
+		got.File = file + "#" + name
+		err := workload.Load(&got, func(string) (string, bool) { return "", false })
+		if c.refuse != "" {
+			if err == nil || !strings.Contains(err.Error(), c.refuse) {
+				t.Errorf("%q: %v, want %q", name, err, c.refuse)
+			}
+			continue
+		}
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if c.want(&want); got.Origin == nil || got.Origin.Fields["replicas"] == "" {
+			t.Errorf("%s: origin %+v", name, got.Origin)
+		}
+		got.OwnDeployment = workload.OwnDeployment{}
+		if got != want {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
+		}
+	}
+}
