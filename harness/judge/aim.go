@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // Aim is the part of a client's requests that is meant for one version.
@@ -66,8 +67,8 @@ func (a Aim) maybe(kind series.FailureKind) bool {
 // interval is the binomial interval of the share, 0 to 1. What is unknown widens
 // it: it may be all or nothing of it.
 func (a aimed) interval(level float64) (low, high float64) {
-	low, _ = series.ClopperPearson(a.k, a.n, level)
-	_, high = series.ClopperPearson(a.k+a.unknown, a.n, level)
+	low, _ = stats.ClopperPearson(a.k, a.n, level)
+	_, high = stats.ClopperPearson(a.k+a.unknown, a.n, level)
 	return low, high
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 func sortByTime(ds []Disagreement) {
@@ -159,7 +160,7 @@ func (s sums) agree(from, to int, weight, level float64) bool {
 // gives at a level: whether its binomial interval holds the weight.
 func likely(least, most, n int64, weight, level float64) bool {
 	rare := (1 - level) / 2
-	return series.AtLeast(least, n, weight/100) >= rare && series.AtMost(most, n, weight/100) >= rare
+	return stats.AtLeast(least, n, weight/100) >= rare && stats.AtMost(most, n, weight/100) >= rare
 }
 
 // run tells a disagreement's causes. What failed and what was answered by the

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // Share: requests are answered in proportion to the weight that was delivered.
@@ -314,7 +315,7 @@ func RequestsToTell(weight, points, level float64) int64 {
 		return math.MaxInt64
 	}
 	enough := func(n int64) bool {
-		low, high := series.ClopperPearson(int64(math.Round(p*float64(n))), n, level)
+		low, high := stats.ClopperPearson(int64(math.Round(p*float64(n))), n, level)
 		return p-low <= d && high-p <= d
 	}
 	high := int64(1)

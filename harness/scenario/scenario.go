@@ -8,16 +8,17 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // Component names used over the whole project.
 const (
-	Kubernetes = "kubernetes"
+	Kubernetes = component.Kubernetes
 	// ControllerManager is a component of its own only where its version
 	// differs from that of Kubernetes; see ControllerManagerVersion.
-	ControllerManager = "kube-controller-manager"
+	ControllerManager = component.ControllerManager
 	ArgoRollouts      = "argo-rollouts"
 	// Istiod takes part where pods can be reached and a scenario routes requests, and
 	// where a scenario needs cluster.ScriptedMesh.

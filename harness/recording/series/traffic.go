@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // FromTraffic reads a state series off what one client of the workload saw: a
@@ -78,7 +79,7 @@ func PercentAnswered(version string) TrafficValue {
 // LeastAnswered is the lower end of the binomial interval of PercentAnswered at a level.
 func LeastAnswered(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		low, _ := ClopperPearson(t.Answered(version), t.Due, level)
+		low, _ := stats.ClopperPearson(t.Answered(version), t.Due, level)
 		return 100 * low, t.Due > 0
 	}
 }
@@ -86,7 +87,7 @@ func LeastAnswered(version string, level float64) TrafficValue {
 // MostAnswered is the upper end of the binomial interval of PercentAnswered at a level.
 func MostAnswered(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		_, high := ClopperPearson(t.Answered(version), t.Due, level)
+		_, high := stats.ClopperPearson(t.Answered(version), t.Due, level)
 		return 100 * high, t.Due > 0
 	}
 }

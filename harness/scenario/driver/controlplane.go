@@ -3,6 +3,8 @@ package driver
 import (
 	"context"
 	"time"
+
+	"reckon.dev/reckon/harness/infra/component"
 )
 
 // ControlPlane is istiod in as many replicas as a script wants, with the proxies
@@ -25,17 +27,17 @@ type ControlPlane interface {
 type Replicas interface {
 	// Deploy starts istiod and returns once every replica is Ready. An istiod that
 	// does not get Ready is an error with the end of its log.
-	Deploy(ctx context.Context, spec Istiod) error
+	Deploy(ctx context.Context, spec component.Istiod) error
 	// Replicas names those that are there, the oldest first.
 	Replicas() []string
 	// Evict takes replicas away, all at once, by name. What a budget refuses stays:
 	// its names are returned. It does not wait for replacements.
-	Evict(ctx context.Context, replicas []string, how Eviction) (refused []string, err error)
+	Evict(ctx context.Context, replicas []string, how component.Eviction) (refused []string, err error)
 	// Scale changes the number of replicas and does not wait for them.
 	Scale(ctx context.Context, replicas int) error
 	// Restart replaces every replica by one of the spec, as a Deployment rolls:
 	// at most maxSurge more than the spec's replicas at once. It does not wait.
-	Restart(ctx context.Context, spec Istiod, maxSurge int) error
+	Restart(ctx context.Context, spec component.Istiod, maxSurge int) error
 	// AwaitReady waits until exactly so many replicas are there and all are Ready.
 	// After the limit it returns ErrNotReached.
 	AwaitReady(ctx context.Context, replicas int, limit time.Duration) error
@@ -52,42 +54,6 @@ type Proxies interface {
 	Grow(ctx context.Context, proxies int, over time.Duration) error
 	// Disconnect ends the proxies and returns when their record is complete.
 	Disconnect(ctx context.Context) error
-}
-
-// Istiod is how istiod is run.
-type Istiod struct {
-	// Version of the component; empty: the cell's.
-	Version  string
-	Replicas int
-	// ConnectionAge is keepaliveMaxServerConnectionAge.
-	ConnectionAge time.Duration
-	// RequestLimit is PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and
-	// replica; 0: istiod's own, 15 + 5 for each of GOMAXPROCS.
-	RequestLimit float64
-	// CPUs is GOMAXPROCS; 0: 1, which charts up to Istio 1.31 set for a limit of up to one core.
-	// Pods have a limit of so many cores, processes none. A CPULimit takes its place.
-	CPUs int
-	// CPULimit is limits.cpu in thousandths of a core, which the kernel enforces, and
-	// rounded up it is GOMAXPROCS; 0: see CPUs.
-	CPULimit int
-	// OwnProcs: nobody sets GOMAXPROCS, and Go's runtime chooses one, as in pods of Istio
-	// 1.32 and later. Up to 1.31 the chart always sets it, so there this is for processes.
-	OwnProcs bool
-	// MemoryLimit is a limit in bytes; 0: none. A pod is killed beyond it. A process is
-	// only told of it, as istiod tells itself: GOMEMLIMIT is nine tenths of it.
-	MemoryLimit int64
-	// Args are further arguments.
-	Args []string
-}
-
-// Eviction says how replicas are taken away.
-type Eviction struct {
-	// By is "SIGTERM", "SIGKILL" or "SIGSTOP" for processes, "eviction" (the
-	// Eviction API), "delete" or "force" (no grace period) for pods.
-	By string
-	// ReplacedAfter is how long after it was taken away a process is started in its
-	// place; negative: never. Pods are replaced by their Deployment, at once.
-	ReplacedAfter time.Duration
 }
 
 // Fleet are proxies that keep one connection each.

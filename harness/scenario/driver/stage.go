@@ -16,6 +16,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -58,7 +59,7 @@ type Stage struct {
 
 // ErrNotReached is recorded when a step's awaited state did not come in time.
 // It is an observation about the components, not a failure of the script.
-var ErrNotReached = errors.New("not reached")
+var ErrNotReached = component.ErrNotReached
 
 // Step runs one named step and records its begin and end. It begins when the
 // recorder has received all that was stored before: the watches of two kinds race

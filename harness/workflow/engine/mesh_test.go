@@ -18,6 +18,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/cluster/providers"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
@@ -163,10 +164,10 @@ const (
 )
 
 // loseOne takes a replica away from proxies, and lets more of them come.
-func loseOne(how driver.Eviction) func(ctx context.Context, st *driver.Stage) error {
+func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage) error {
 	return func(ctx context.Context, st *driver.Stage) error {
 		mesh := st.ControlPlane
-		if err := mesh.Deploy(ctx, driver.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}); err != nil {
+		if err := mesh.Deploy(ctx, component.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}); err != nil {
 			return err
 		}
 		if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
@@ -252,7 +253,7 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 			if by == "SIGSTOP" {
 				tier.Wide.Need(t) // the same but for how connections end
 			}
-			m := newMeshRun(t, cluster.Embedded, loseOne(driver.Eviction{By: by, ReplacedAfter: time.Second}))
+			m := newMeshRun(t, cluster.Embedded, loseOne(component.Eviction{By: by, ReplacedAfter: time.Second}))
 			if err := m.record(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -276,7 +277,7 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 func measureTwo(ctx context.Context, st *driver.Stage) error {
 	mesh := st.ControlPlane
 	settle := func() error { return mesh.AwaitQuiet(ctx, 2*time.Second, time.Hour) }
-	if err := mesh.Deploy(ctx, driver.Istiod{Replicas: 1, RequestLimit: 100, MemoryLimit: 1 << 30}); err != nil {
+	if err := mesh.Deploy(ctx, component.Istiod{Replicas: 1, RequestLimit: 100, MemoryLimit: 1 << 30}); err != nil {
 		return err
 	}
 	if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, Together: true, Over: time.Second}); err != nil {
@@ -288,7 +289,7 @@ func measureTwo(ctx context.Context, st *driver.Stage) error {
 	if err := mesh.AwaitReady(ctx, 2, time.Hour); err != nil {
 		return err
 	}
-	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, driver.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
+	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, component.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
 		return err
 	}
 	if err := mesh.AwaitConnected(ctx, time.Hour); err != nil {
@@ -343,7 +344,7 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 	why := errors.New("ctrl-c")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	m := newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Stage) error {
-		if err := st.ControlPlane.Deploy(ctx, driver.Istiod{Replicas: 2}); err != nil {
+		if err := st.ControlPlane.Deploy(ctx, component.Istiod{Replicas: 2}); err != nil {
 			return err
 		}
 		if err := st.ControlPlane.Connect(ctx, driver.Fleet{Proxies: manyProxies, Together: true}); err != nil {
@@ -362,7 +363,7 @@ func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
 	needsIstiod(t)
 	var m *meshRun
 	m = newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Stage) error {
-		if err := st.ControlPlane.Deploy(ctx, driver.Istiod{Replicas: 1}); err != nil {
+		if err := st.ControlPlane.Deploy(ctx, component.Istiod{Replicas: 1}); err != nil {
 			return err
 		}
 		if err := st.ControlPlane.Connect(ctx, driver.Fleet{Proxies: 3, Together: true}); err != nil {
@@ -386,7 +387,7 @@ func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
 // losePods evicts one and then all replicas, which the budget does not allow, rolls
 // them, and lets more proxies come.
 func losePods(ctx context.Context, st *driver.Stage) error {
-	mesh, spec := st.ControlPlane, driver.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
+	mesh, spec := st.ControlPlane, component.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
 	if err := mesh.Deploy(ctx, spec); err != nil {
 		return err
 	}
@@ -396,7 +397,7 @@ func losePods(ctx context.Context, st *driver.Stage) error {
 	if err := st.Pass(ctx, 3*time.Second); err != nil { // some scrapes
 		return err
 	}
-	byAPI := driver.Eviction{By: "eviction"}
+	byAPI := component.Eviction{By: "eviction"}
 	if refused, err := mesh.Evict(ctx, mesh.Replicas()[:1], byAPI); err != nil || len(refused) > 0 {
 		return fmt.Errorf("one: refused %v: %w", refused, err)
 	}

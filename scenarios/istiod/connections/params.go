@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -57,8 +58,8 @@ func (f Fleet) Limit() float64 {
 }
 
 // Istiod is how the replicas are run.
-func (f Fleet) Istiod() driver.Istiod {
-	return driver.Istiod{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
+func (f Fleet) Istiod() component.Istiod {
+	return component.Istiod{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
 }
 
 // Proxies are the fleet.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
@@ -95,8 +95,8 @@ func (p *Params) load() memmodel.Load {
 func (p *Params) unhindered() bool { return p.Limit == 0 && p.RequestLimit >= atOnce }
 
 // istiod is how the replicas are run. Connections stay until the script ends them.
-func (p *Params) istiod() driver.Istiod {
-	return driver.Istiod{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
+func (p *Params) istiod() component.Istiod {
+	return component.Istiod{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
 }
 
 // rampTime is how long the proxies take to come one by one.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -76,7 +77,7 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 			return cp.AwaitReady(ctx, both, readyLimit)
 		}, settle)},
 		{StepBurst, then(func(ctx context.Context) error {
-			if _, err := cp.Evict(ctx, []string{first}, driver.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
+			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{By: "SIGKILL", ReplacedAfter: -1}); err != nil {
 				return err
 			}
 			return cp.AwaitConnected(ctx, limit)

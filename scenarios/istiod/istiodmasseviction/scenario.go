@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -104,7 +105,7 @@ func (p *Params) evict(ctx context.Context, st *driver.Stage) error {
 	if len(victims) < p.Evict {
 		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.Evict)
 	}
-	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], driver.Eviction{By: p.by(st.On), ReplacedAfter: p.ReplacedAfter.Std()})
+	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], component.Eviction{By: p.by(st.On), ReplacedAfter: p.ReplacedAfter.Std()})
 	if errors.Is(err, context.Canceled) {
 		return context.Cause(ctx)
 	}

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
@@ -115,8 +115,8 @@ func (p *Params) procs(cpus int) int {
 // mostCPUs is a machine on which nothing but the limit decides over GOMAXPROCS.
 const mostCPUs = int(mostCPU / cpumodel.Core)
 
-func (p *Params) istiod() driver.Istiod {
-	return driver.Istiod{Replicas: 1, CPULimit: int(p.CPU), OwnProcs: p.Procs == Runtime}
+func (p *Params) istiod() component.Istiod {
+	return component.Istiod{Replicas: 1, CPULimit: int(p.CPU), OwnProcs: p.Procs == Runtime}
 }
 
 // Expected is how long the script takes.

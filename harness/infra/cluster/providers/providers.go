@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/cluster/embedded"
 	"reckon.dev/reckon/harness/infra/cluster/kind"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/toolchain"
-	"reckon.dev/reckon/harness/scenario"
 )
 
 // Means are what providers make clusters of; each takes what it has a use for.
@@ -66,18 +66,18 @@ func KindRoot(root string) string { return filepath.Join(root, ".kind") }
 // Embedded makes clusters that run built parts.
 func Embedded(m Means) (*embedded.Provider, error) {
 	cfg := embedded.Config{Root: m.Root, Versions: map[string]string{}, Digests: map[string]string{}, Progress: m.Progress}
-	manager := scenario.Kubernetes
-	if _, own := m.Parts[scenario.ControllerManager]; own {
-		manager = scenario.ControllerManager
+	manager := component.Kubernetes
+	if _, own := m.Parts[component.ControllerManager]; own {
+		manager = component.ControllerManager
 	}
 	for _, p := range []struct {
 		component, program string
 		path               *string
 	}{
 		{"etcd", "etcd", &cfg.Binaries.Etcd},
-		{scenario.Kubernetes, "kube-apiserver", &cfg.Binaries.APIServer},
+		{component.Kubernetes, "kube-apiserver", &cfg.Binaries.APIServer},
 		{manager, "kube-controller-manager", &cfg.Binaries.ControllerManager},
-		{scenario.Kubernetes, "kube-scheduler", &cfg.Binaries.Scheduler},
+		{component.Kubernetes, "kube-scheduler", &cfg.Binaries.Scheduler},
 		{"kwok", "kwok", &cfg.Binaries.Kwok},
 	} {
 		artifact, ok := m.Parts[p.component]

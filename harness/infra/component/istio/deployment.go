@@ -23,8 +23,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // DeploymentConfig says how a script holds istiod's Deployment.
@@ -48,8 +48,8 @@ type Deployment struct {
 	watch chan struct{} // closed when nothing is watched any more
 
 	mu      sync.Mutex
-	spec    *driver.Istiod // nil before Deploy
-	pods    []*pod         // those that are not gone, the oldest first
+	spec    *component.Istiod // nil before Deploy
+	pods    []*pod            // those that are not gone, the oldest first
 	taken   map[string]string
 	changed chan struct{}
 	err     error
@@ -75,7 +75,7 @@ func (d *Deployment) Close(context.Context) error {
 
 // Deploy makes the installed istiod one of the spec, as `helm upgrade` does, and
 // returns once all of its replicas are Ready and none of those before is left.
-func (d *Deployment) Deploy(ctx context.Context, spec driver.Istiod) error {
+func (d *Deployment) Deploy(ctx context.Context, spec component.Istiod) error {
 	c, err := d.adopt(ctx, spec, nil)
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func (d *Deployment) Deploy(ctx context.Context, spec driver.Istiod) error {
 const deployLimit = 3 * time.Minute
 
 // adopt makes a spec the one that is wanted, and returns it as the chart has it.
-func (d *Deployment) adopt(ctx context.Context, spec driver.Istiod, values map[string]any) (Config, error) {
+func (d *Deployment) adopt(ctx context.Context, spec component.Istiod, values map[string]any) (Config, error) {
 	if err := checkSpec(spec); err != nil {
 		return Config{}, err
 	}
@@ -129,7 +129,7 @@ func setsProcs(assets string) bool {
 const tellName = "ENABLE_DEBUG_ENDPOINT_AUTH"
 
 // chartOf is a spec as the chart has it.
-func chartOf(spec driver.Istiod) Config {
+func chartOf(spec component.Istiod) Config {
 	c := Config{Replicas: spec.Replicas, ConnectionAge: spec.ConnectionAge, Args: spec.Args, Env: map[string]string{tellName: "false"}}
 	limit := resource.NewQuantity(int64(cpus(spec)), resource.DecimalSI)
 	if spec.CPULimit > 0 {
@@ -147,7 +147,7 @@ func chartOf(spec driver.Istiod) Config {
 
 // Restart rolls the Deployment: by a change of its template where the spec has
 // one, and else by what `kubectl rollout restart` does.
-func (d *Deployment) Restart(ctx context.Context, spec driver.Istiod, maxSurge int) error {
+func (d *Deployment) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
 	}
@@ -181,7 +181,7 @@ func rolling(maxSurge int) map[string]any {
 }
 
 // sameTemplate says whether pods of two specs would be the same.
-func sameTemplate(a, b driver.Istiod) bool {
+func sameTemplate(a, b component.Istiod) bool {
 	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit && a.MemoryLimit == b.MemoryLimit &&
 		cpus(a) == cpus(b) && a.CPULimit == b.CPULimit && slices.Equal(a.Args, b.Args)
 }
@@ -218,7 +218,7 @@ const fieldManager = "reckon-script"
 // Evict takes pods away: all requests are under way at once. Those that a budget
 // refused are returned. While the server still works out a budget, client-go asks again
 // by itself, every ten seconds and ten times at most (rest/request.go, v0.37.2).
-func (d *Deployment) Evict(ctx context.Context, names []string, how driver.Eviction) (refused []string, err error) {
+func (d *Deployment) Evict(ctx context.Context, names []string, how component.Eviction) (refused []string, err error) {
 	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod, "force": d.forcePod}[how.By]
 	if !ok {
 		return nil, fmt.Errorf("pods are not evicted by %q, expected eviction, delete or force", how.By)
@@ -296,7 +296,7 @@ func (d *Deployment) Replicas() []string {
 // AwaitReady waits until exactly so many pods are there, all are Ready, and the
 // Deployment does not roll.
 func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
 	for {
 		there, ready, changed, err := d.count()
@@ -313,10 +313,10 @@ func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Du
 		case <-changed:
 		case <-d.cfg.Clock.After(statusInterval):
 		case <-ctx.Done():
-			if err := context.Cause(ctx); !errors.Is(err, driver.ErrNotReached) {
+			if err := context.Cause(ctx); !errors.Is(err, component.ErrNotReached) {
 				return err
 			}
-			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)", replicas, driver.ErrNotReached, limit, there, ready)
+			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)", replicas, component.ErrNotReached, limit, there, ready)
 		}
 	}
 }

@@ -22,9 +22,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 	"k8s.io/utils/clock"
 
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
@@ -130,7 +130,7 @@ func TestTheLivesOfPodsAreTold(t *testing.T) {
 	if got := h.Replicas(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("replicas %v", got)
 	}
-	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, driver.ErrNotReached) || !strings.Contains(err.Error(), "2 are there, 1 Ready") {
+	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrNotReached) || !strings.Contains(err.Error(), "2 are there, 1 Ready") {
 		t.Errorf("error %v", err)
 	}
 	h.update("b", true, nil)
@@ -207,7 +207,7 @@ func TestWhatABudgetRefusesStays(t *testing.T) {
 		}
 		return true, nil, nil
 	})
-	refused, err := h.Evict(t.Context(), []string{"a", "b"}, driver.Eviction{By: "eviction"})
+	refused, err := h.Evict(t.Context(), []string{"a", "b"}, component.Eviction{By: "eviction"})
 	if err != nil || !slices.Equal(refused, []string{"a"}) {
 		t.Errorf("refused %v, %v", refused, err)
 	}
@@ -230,7 +230,7 @@ func TestPodsAreDeletedWithAndWithoutGrace(t *testing.T) {
 			}
 			return false, nil, nil
 		})
-		if _, err := h.Evict(t.Context(), []string{"a"}, driver.Eviction{By: by}); err != nil || grace != want {
+		if _, err := h.Evict(t.Context(), []string{"a"}, component.Eviction{By: by}); err != nil || grace != want {
 			t.Errorf("%s: grace %s, want %s, %v", by, grace, want, err)
 		}
 		h.sees("a started", "a ready", "a unready "+by, "a gone "+by)
@@ -239,7 +239,7 @@ func TestPodsAreDeletedWithAndWithoutGrace(t *testing.T) {
 
 func TestWhatIsAskedOfTheDeployment(t *testing.T) {
 	t.Parallel()
-	spec := driver.Istiod{Replicas: 3, ConnectionAge: time.Minute}
+	spec := component.Istiod{Replicas: 3, ConnectionAge: time.Minute}
 	for name, c := range map[string]struct {
 		do   func(h *held) error
 		want string
@@ -278,11 +278,11 @@ func TestWhatPodsCannotDoIsRefused(t *testing.T) {
 		do   func() error
 		want string
 	}{
-		"a signal":                {func() error { _, err := h.Evict(ctx, []string{"a"}, driver.Eviction{By: "SIGKILL"}); return err }, "eviction, delete or force"},
-		"one that is not there":   {func() error { _, err := h.Evict(ctx, []string{"x"}, driver.Eviction{By: "force"}); return err }, "there are a"},
-		"a restart before any":    {func() error { return h.Restart(ctx, driver.Istiod{Replicas: 1}, 1) }, "not deployed yet"},
-		"a restart without surge": {func() error { return h.Restart(ctx, driver.Istiod{Replicas: 1}, 0) }, "surge of 0"},
-		"Go's own GOMAXPROCS":     {func() error { return h.Deploy(ctx, driver.Istiod{Replicas: 1, OwnProcs: true}) }, "always sets GOMAXPROCS"},
+		"a signal":                {func() error { _, err := h.Evict(ctx, []string{"a"}, component.Eviction{By: "SIGKILL"}); return err }, "eviction, delete or force"},
+		"one that is not there":   {func() error { _, err := h.Evict(ctx, []string{"x"}, component.Eviction{By: "force"}); return err }, "there are a"},
+		"a restart before any":    {func() error { return h.Restart(ctx, component.Istiod{Replicas: 1}, 1) }, "not deployed yet"},
+		"a restart without surge": {func() error { return h.Restart(ctx, component.Istiod{Replicas: 1}, 0) }, "surge of 0"},
+		"Go's own GOMAXPROCS":     {func() error { return h.Deploy(ctx, component.Istiod{Replicas: 1, OwnProcs: true}) }, "always sets GOMAXPROCS"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := c.do(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -295,7 +295,7 @@ func TestWhatPodsCannotDoIsRefused(t *testing.T) {
 func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 	t.Parallel()
 	assets := sources(t)[0]
-	deploymentOf := func(t *testing.T, spec driver.Istiod, values map[string]any) appsv1.Deployment {
+	deploymentOf := func(t *testing.T, spec component.Istiod, values map[string]any) appsv1.Deployment {
 		c := chartOf(spec)
 		c.Image, c.Values = "a/b:c", values
 		var d appsv1.Deployment
@@ -309,7 +309,7 @@ func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 		}
 		return d
 	}
-	d := deploymentOf(t, driver.Istiod{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
+	d := deploymentOf(t, component.Istiod{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
 	if roll := d.Spec.Strategy.RollingUpdate; *d.Spec.Replicas != 4 || roll.MaxSurge.String() != "3" || roll.MaxUnavailable.String() != "0" {
 		t.Errorf("replicas %d, rolled by %+v", *d.Spec.Replicas, roll)
 	}
@@ -322,11 +322,11 @@ func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 			t.Errorf("no variable %s among %v", want, c.Env)
 		}
 	}
-	limited := deploymentOf(t, driver.Istiod{Replicas: 1, CPULimit: 600}, nil).Spec.Template.Spec.Containers[0]
+	limited := deploymentOf(t, component.Istiod{Replicas: 1, CPULimit: 600}, nil).Spec.Template.Spec.Containers[0]
 	if got := limited.Resources.Limits.Cpu().String(); got != "600m" {
 		t.Errorf("a limit of 600m is %s", got)
 	}
-	own := deploymentOf(t, driver.Istiod{Replicas: 1}, nil).Spec.Template.Spec.Containers[0]
+	own := deploymentOf(t, component.Istiod{Replicas: 1}, nil).Spec.Template.Spec.Containers[0]
 	if own.Resources.Limits.Cpu().String() != "1" || !own.Resources.Limits.Memory().IsZero() || slices.ContainsFunc(own.Env, func(e corev1.EnvVar) bool { return e.Name == requestLimit }) {
 		t.Errorf("istiod's own: limits %v, env %v", own.Resources.Limits, own.Env)
 	}

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/rest"
 
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // InstallCRDs applies the CRDs of Istio's base and makes the namespace, which is
@@ -81,7 +81,7 @@ func (p *Processes) command(name string, at ports) process.Spec {
 }
 
 // cpus is GOMAXPROCS, which charts up to Istio 1.31 set to a limit on CPU, rounded up.
-func cpus(spec driver.Istiod) int {
+func cpus(spec component.Istiod) int {
 	if spec.CPULimit > 0 {
 		return cpumodel.Limit(spec.CPULimit).ChartProcs()
 	}
@@ -91,7 +91,7 @@ func cpus(spec driver.Istiod) int {
 // requestLimit is the variable of the limit on new streams.
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
 
-func limitEnv(spec driver.Istiod) []string {
+func limitEnv(spec component.Istiod) []string {
 	if spec.RequestLimit == 0 {
 		return nil
 	}
@@ -101,7 +101,7 @@ func limitEnv(spec driver.Istiod) []string {
 // memoryEnv is what istiod would tell itself in a pod with such a limit: automemlimit,
 // which its main package imports, sets nine tenths of it
 // (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
-func memoryEnv(spec driver.Istiod) []string {
+func memoryEnv(spec component.Istiod) []string {
 	if spec.MemoryLimit == 0 {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (p *Processes) writeMesh() error {
 }
 
 // checkSpec refuses what istiod would take for something else.
-func checkSpec(spec driver.Istiod) error {
+func checkSpec(spec component.Istiod) error {
 	switch {
 	case spec.Replicas < 1:
 		return fmt.Errorf("%d replicas of istiod, expected 1 or more", spec.Replicas)

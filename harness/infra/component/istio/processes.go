@@ -14,9 +14,9 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/cgroup"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 const (
@@ -70,7 +70,7 @@ type Processes struct {
 
 	mu         sync.Mutex
 	closed     bool
-	spec       driver.Istiod
+	spec       component.Istiod
 	binary     string
 	generation int // of the spec
 	surge      int // while replicas of earlier generations are there
@@ -126,7 +126,7 @@ func NewProcesses(cfg ProcessConfig) *Processes {
 }
 
 // Deploy starts the replicas and returns once all are Ready.
-func (p *Processes) Deploy(ctx context.Context, spec driver.Istiod) error {
+func (p *Processes) Deploy(ctx context.Context, spec component.Istiod) error {
 	if err := p.writeMesh(); err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (p *Processes) Deploy(ctx context.Context, spec driver.Istiod) error {
 // Restart replaces every replica by one of the spec: so many more are started as
 // may be, and when they are Ready as many of the old ones are told to end, so that
 // no fewer are Ready than are wanted.
-func (p *Processes) Restart(ctx context.Context, spec driver.Istiod, maxSurge int) error {
+func (p *Processes) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
 	}
@@ -153,7 +153,7 @@ func (p *Processes) Restart(ctx context.Context, spec driver.Istiod, maxSurge in
 }
 
 // adopt makes a spec the one that is wanted.
-func (p *Processes) adopt(ctx context.Context, spec driver.Istiod, surge int) error {
+func (p *Processes) adopt(ctx context.Context, spec component.Istiod, surge int) error {
 	if err := checkSpec(spec); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (p *Processes) Replicas() []string {
 
 // Evict takes processes away by a signal. Those that are stopped by SIGSTOP keep
 // their connections until Close. Nothing is refused.
-func (p *Processes) Evict(_ context.Context, names []string, how driver.Eviction) ([]string, error) {
+func (p *Processes) Evict(_ context.Context, names []string, how component.Eviction) ([]string, error) {
 	if signals[how.By] == 0 {
 		return nil, fmt.Errorf("processes are not evicted by %q, expected SIGTERM, SIGKILL or SIGSTOP", how.By)
 	}
@@ -257,10 +257,10 @@ func (p *Processes) replaceAfter(d time.Duration) {
 
 // AwaitReady waits until exactly so many replicas are there and all are Ready.
 func (p *Processes) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
 	err := p.await(ctx, replicas)
-	if errors.Is(err, driver.ErrNotReached) {
+	if errors.Is(err, component.ErrNotReached) {
 		return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s", replicas, err, limit)
 	}
 	return err

@@ -24,10 +24,10 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/cgroup"
+	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
@@ -182,7 +182,7 @@ func (r *rig) of(name string) (out []string) {
 
 func (r *rig) deploy(replicas int) {
 	r.t.Helper()
-	if err := r.Deploy(r.t.Context(), driver.Istiod{Replicas: replicas}); err != nil {
+	if err := r.Deploy(r.t.Context(), component.Istiod{Replicas: replicas}); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -207,7 +207,7 @@ func (r *rig) sees(name string, want ...string) {
 	await.Until(r.t, fmt.Sprintf("%s does %v", name, want), func() bool { return slices.Equal(r.of(name), want) })
 }
 
-func (r *rig) evict(how driver.Eviction, names ...string) {
+func (r *rig) evict(how component.Eviction, names ...string) {
 	r.t.Helper()
 	if refused, err := r.Evict(r.t.Context(), names, how); err != nil || len(refused) > 0 {
 		r.t.Fatalf("refused %v, %v", refused, err)
@@ -258,7 +258,7 @@ func TestEvictedReplicasAreReplaced(t *testing.T) {
 			t.Parallel()
 			r := newRig(t)
 			r.deploy(3)
-			r.evict(driver.Eviction{By: by, ReplacedAfter: 50 * time.Millisecond}, "istiod-0", "istiod-2")
+			r.evict(component.Eviction{By: by, ReplacedAfter: 50 * time.Millisecond}, "istiod-0", "istiod-2")
 			r.settle("istiod-1", "istiod-3", "istiod-4")
 			r.sees("istiod-0", events...)
 			r.sees("istiod-2", events...)
@@ -270,10 +270,10 @@ func TestEvictedReplicasStayAway(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.deploy(2)
-	r.evict(driver.Eviction{By: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
+	r.evict(component.Eviction{By: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
 	r.sees("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
 	r.settle("istiod-1")
-	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, driver.ErrNotReached) || !strings.Contains(err.Error(), "2 replicas of istiod") {
+	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrNotReached) || !strings.Contains(err.Error(), "2 replicas of istiod") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -297,7 +297,7 @@ func TestAReplicaThatIsAwaitedIsScaledAwayFirst(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.deploy(3)
-	r.evict(driver.Eviction{By: "SIGKILL", ReplacedAfter: 100 * time.Millisecond}, "istiod-0")
+	r.evict(component.Eviction{By: "SIGKILL", ReplacedAfter: 100 * time.Millisecond}, "istiod-0")
 	if err := r.Scale(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
@@ -314,7 +314,7 @@ func TestARestartKeepsToItsSurge(t *testing.T) {
 			t.Parallel()
 			r := newRig(t)
 			r.deploy(c.replicas)
-			if err := r.Restart(t.Context(), driver.Istiod{Replicas: c.replicas}, c.surge); err != nil {
+			if err := r.Restart(t.Context(), component.Istiod{Replicas: c.replicas}, c.surge); err != nil {
 				t.Fatal(err)
 			}
 			var want []string
@@ -368,7 +368,7 @@ func TestAReplicaThatEndsByItselfFailsTheRun(t *testing.T) {
 func TestAReplicaThatDiesBeforeItIsReadyIsDeploysError(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	err := r.Deploy(t.Context(), driver.Istiod{Replicas: 1, Args: []string{"--play=die"}})
+	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, Args: []string{"--play=die"}})
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "panic: no idea") || !errors.Is(<-r.failed, err) {
 		t.Errorf("error %v", err)
 	}
@@ -404,7 +404,7 @@ func (over) Reset(time.Duration) bool { return false }
 func TestAReplicaThatIsNeverReadyIsDeploysErrorWithItsLog(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, func(c *ProcessConfig) { c.Clock = &hurried{log: filepath.Join(c.Dir, "istiod-0.log")} })
-	err := r.Deploy(t.Context(), driver.Istiod{Replicas: 1, Args: []string{"--play=never"}})
+	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, Args: []string{"--play=never"}})
 	if err == nil || !strings.Contains(err.Error(), "istiod-0 was not Ready within") || !strings.Contains(err.Error(), "this is istiod-0") {
 		t.Errorf("error %v", err)
 	}
@@ -414,20 +414,20 @@ func TestWhatCannotBeDoneIsRefused(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.deploy(2)
-	ctx, now := t.Context(), driver.Eviction{By: "SIGKILL"}
+	ctx, now := t.Context(), component.Eviction{By: "SIGKILL"}
 	for name, c := range map[string]struct {
 		do   func() error
 		want string
 	}{
-		"a second deployment":      {func() error { return r.Deploy(ctx, driver.Istiod{Replicas: 1}) }, "there already"},
-		"no replicas":              {func() error { return r.Restart(ctx, driver.Istiod{}, 1) }, "0 replicas"},
-		"a restart without surge":  {func() error { return r.Restart(ctx, driver.Istiod{Replicas: 1}, 0) }, "surge of 0"},
+		"a second deployment":      {func() error { return r.Deploy(ctx, component.Istiod{Replicas: 1}) }, "there already"},
+		"no replicas":              {func() error { return r.Restart(ctx, component.Istiod{}, 1) }, "0 replicas"},
+		"a restart without surge":  {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1}, 0) }, "surge of 0"},
 		"a negative scale":         {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
-		"a limit that is none":     {func() error { return r.Restart(ctx, driver.Istiod{Replicas: 1, RequestLimit: -1}, 1) }, "request limit"},
-		"less memory than none":    {func() error { return r.Restart(ctx, driver.Istiod{Replicas: 1, MemoryLimit: -1}, 1) }, "memory limit -1"},
+		"a limit that is none":     {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, RequestLimit: -1}, 1) }, "request limit"},
+		"less memory than none":    {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, MemoryLimit: -1}, 1) }, "memory limit -1"},
 		"the heap of none":         {func() error { return r.Collect(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
-		"less CPU than none":       {func() error { return r.Restart(ctx, driver.Istiod{Replicas: 1, CPULimit: -1}, 1) }, "CPU limit of -1"},
-		"a way for pods":           {func() error { _, err := r.Evict(ctx, nil, driver.Eviction{By: "eviction"}); return err }, "SIGSTOP"},
+		"less CPU than none":       {func() error { return r.Restart(ctx, component.Istiod{Replicas: 1, CPULimit: -1}, 1) }, "CPU limit of -1"},
+		"a way for pods":           {func() error { _, err := r.Evict(ctx, nil, component.Eviction{By: "eviction"}); return err }, "SIGSTOP"},
 		"one that is not there":    {func() error { _, err := r.Evict(ctx, []string{"istiod-7"}, now); return err }, "istiod-0, istiod-1"},
 		"the same one named twice": {func() error { _, err := r.Evict(ctx, []string{"istiod-0", "istiod-0"}, now); return err }, `"istiod-0"`},
 	} {
@@ -491,7 +491,7 @@ func TestALimitOnCPUIsEnforcedAndTold(t *testing.T) {
 			limited <- told{replica, s, err}
 		}
 	})
-	err := r.Deploy(t.Context(), driver.Istiod{Replicas: 1, CPULimit: 600})
+	err := r.Deploy(t.Context(), component.Istiod{Replicas: 1, CPULimit: 600})
 	if errors.Is(err, cgroup.ErrUnsupported) {
 		<-r.failed
 		if !strings.Contains(err.Error(), "a CPU limit of 600m for istiod-0") || !strings.Contains(err.Error(), "run as root") {
@@ -521,7 +521,7 @@ func TestTheCommandHasWhatTheSpecSays(t *testing.T) {
 	p := NewProcesses(ProcessConfig{Dir: "/logs", Kubeconfig: "/kube"})
 	defer p.Close(context.Background())
 	at := ports{http: 1, xds: 2, metrics: 3}
-	p.spec = driver.Istiod{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000, Args: []string{"--shutdownDuration=1s"}}
+	p.spec = component.Istiod{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000, Args: []string{"--shutdownDuration=1s"}}
 	got := p.command("istiod-4", at)
 	for _, want := range []string{"--httpAddr=127.0.0.1:1", "--grpcAddr=127.0.0.1:2", "--monitoringAddr=127.0.0.1:3", "--keepaliveMaxServerConnectionAge=1m0s", "--shutdownDuration=1s", "--meshConfig=/logs/istiod-mesh.yaml"} {
 		if !slices.Contains(got.Args, want) {
@@ -533,7 +533,7 @@ func TestTheCommandHasWhatTheSpecSays(t *testing.T) {
 			t.Errorf("no variable %s among %q", want, got.Env)
 		}
 	}
-	p.spec = driver.Istiod{CPULimit: 1600}
+	p.spec = component.Istiod{CPULimit: 1600}
 	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=2") {
 		t.Errorf("a limit of 1600m: %q", got.Env)
 	}
@@ -541,7 +541,7 @@ func TestTheCommandHasWhatTheSpecSays(t *testing.T) {
 	if got := p.command("istiod-4", at); strings.Contains(fmt.Sprint(got.Env), "GOMAXPROCS") {
 		t.Errorf("left to Go's runtime: %q", got.Env)
 	}
-	p.spec = driver.Istiod{}
+	p.spec = component.Istiod{}
 	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=1") || strings.Contains(fmt.Sprint(got), "keepalive") || strings.Contains(fmt.Sprint(got), requestLimit) || strings.Contains(fmt.Sprint(got), "GOMEMLIMIT") {
 		t.Errorf("istiod's own: %v", got)
 	}

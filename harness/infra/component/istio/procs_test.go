@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/infra/component"
 )
 
 // Istio 1.32 removed GOMAXPROCS from its charts, and Go's runtime takes 2 for a limit of
@@ -20,16 +20,16 @@ func TestPodsHaveTheProcessorsOfTheirSpecWhateverTheChartSets(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		template   string
-		spec       driver.Istiod
+		spec       component.Istiod
 		want, says string
 	}{
-		"1.31 sets it":                  {upTo131, driver.Istiod{Replicas: 1}, "", ""},
-		"1.32, istiod's own":            {from132, driver.Istiod{Replicas: 1}, "1", ""},
-		"1.32, two":                     {from132, driver.Istiod{Replicas: 1, CPUs: 2}, "2", ""},
-		"1.32, a limit is rounded up":   {from132, driver.Istiod{Replicas: 1, CPULimit: 1500}, "2", ""},
-		"1.32, left to Go's runtime":    {from132, driver.Istiod{Replicas: 1, OwnProcs: true}, "", ""},
-		"1.31 cannot leave it to Go's":  {upTo131, driver.Istiod{Replicas: 1, OwnProcs: true}, "", "always sets GOMAXPROCS"},
-		"a bad spec is refused as ever": {from132, driver.Istiod{}, "", "0 replicas"},
+		"1.31 sets it":                  {upTo131, component.Istiod{Replicas: 1}, "", ""},
+		"1.32, istiod's own":            {from132, component.Istiod{Replicas: 1}, "1", ""},
+		"1.32, two":                     {from132, component.Istiod{Replicas: 1, CPUs: 2}, "2", ""},
+		"1.32, a limit is rounded up":   {from132, component.Istiod{Replicas: 1, CPULimit: 1500}, "2", ""},
+		"1.32, left to Go's runtime":    {from132, component.Istiod{Replicas: 1, OwnProcs: true}, "", ""},
+		"1.31 cannot leave it to Go's":  {upTo131, component.Istiod{Replicas: 1, OwnProcs: true}, "", "always sets GOMAXPROCS"},
+		"a bad spec is refused as ever": {from132, component.Istiod{}, "", "0 replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // Load is what a replica's memory is for.
@@ -136,7 +136,7 @@ func (i Interval) Contains(v float64) bool { return i.Low <= v && v <= i.High }
 
 // Term is a coefficient in bytes, with its confidence interval at a level such as 0.95.
 func (l Law) Term(term int, level float64) Interval {
-	off := series.Student(level, l.Freedom) * l.Scatter * math.Sqrt(l.spread[term][term])
+	off := stats.Student(level, l.Freedom) * l.Scatter * math.Sqrt(l.spread[term][term])
 	v := l.Coefficients[term]
 	return Interval{v, v - off, v + off}
 }
@@ -160,7 +160,7 @@ func (l Law) Predict(load Load, level float64) Interval {
 			variance += row[i] * l.spread[i][j] * row[j]
 		}
 	}
-	off := series.Student(level, l.Freedom) * l.Scatter * math.Sqrt(variance)
+	off := stats.Student(level, l.Freedom) * l.Scatter * math.Sqrt(variance)
 	return Interval{v, max(0, v-off), v + off}
 }
 

@@ -1,4 +1,4 @@
-package series
+package stats
 
 import "math"
 

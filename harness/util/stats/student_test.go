@@ -1,10 +1,10 @@
-package series_test
+package stats_test
 
 import (
 	"math"
 	"testing"
 
-	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // The values are those of Abramowitz and Stegun, table 26.10.
@@ -18,7 +18,7 @@ func TestStudentIsTheTabledQuantile(t *testing.T) {
 		{0.95, 1, 12.706}, {0.95, 2, 4.303}, {0.95, 10, 2.228}, {0.95, 30, 2.042}, {0.95, 120, 1.980},
 		{0.99, 5, 4.032}, {0.5, 4, 0.741}, {0.998, 9, 4.297},
 	} {
-		if got := series.Student(c.level, c.freedom); math.Abs(got-c.want) > 0.0006 {
+		if got := stats.Student(c.level, c.freedom); math.Abs(got-c.want) > 0.0006 {
 			t.Errorf("level %g with %d degrees of freedom: %.4f, want %.3f", c.level, c.freedom, got, c.want)
 		}
 	}
@@ -27,7 +27,7 @@ func TestStudentIsTheTabledQuantile(t *testing.T) {
 func TestWithoutADegreeOfFreedomNothingIsKnown(t *testing.T) {
 	t.Parallel()
 	for _, freedom := range []int{0, -1} {
-		if got := series.Student(0.95, freedom); !math.IsInf(got, 1) {
+		if got := stats.Student(0.95, freedom); !math.IsInf(got, 1) {
 			t.Errorf("%d degrees of freedom: %g, want infinity", freedom, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package series_test
+package stats_test
 
 import (
 	"math"
@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/stats"
 )
 
 // added adds up binomial probabilities of from to to one by one, from the
@@ -30,10 +30,10 @@ func TestTailsAreSumsOfProbabilities(t *testing.T) {
 		n := rapid.Int64Range(1, 3000).Draw(rt, "n")
 		k := rapid.Int64Range(0, n).Draw(rt, "k")
 		p := rapid.Float64Range(0.0001, 0.9999).Draw(rt, "p")
-		if got, want := series.AtMost(k, n, p), added(0, k, n, p); !near(got, want) {
+		if got, want := stats.AtMost(k, n, p), added(0, k, n, p); !near(got, want) {
 			rt.Errorf("%d or fewer of %d at %g: %g, want %g", k, n, p, got, want)
 		}
-		if got, want := series.AtLeast(k, n, p), added(k, n, n, p); !near(got, want) {
+		if got, want := stats.AtLeast(k, n, p), added(k, n, n, p); !near(got, want) {
 			rt.Errorf("%d or more of %d at %g: %g, want %g", k, n, p, got, want)
 		}
 	})
@@ -45,7 +45,7 @@ func TestIntervalEndsWhereItGetsRare(t *testing.T) {
 		n := rapid.Int64Range(1, 2000).Draw(rt, "n")
 		k := rapid.Int64Range(0, n).Draw(rt, "k")
 		level := rapid.SampledFrom([]float64{0.9, 0.95, 0.999, 0.999999}).Draw(rt, "level")
-		low, high := series.ClopperPearson(k, n, level)
+		low, high := stats.ClopperPearson(k, n, level)
 		if share := float64(k) / float64(n); low > share || share > high {
 			rt.Fatalf("%d of %d is not inside %g to %g", k, n, low, high)
 		}
@@ -67,7 +67,7 @@ func TestIntervalCoversTheTrueShare(t *testing.T) {
 		for _, n := range []int64{1, 7, 60, 300} {
 			low, high := make([]float64, n+1), make([]float64, n+1)
 			for k := range n + 1 {
-				low[k], high[k] = series.ClopperPearson(k, n, level)
+				low[k], high[k] = stats.ClopperPearson(k, n, level)
 			}
 			for _, p := range []float64{0.001, 0.05, 0.2, 0.5, 0.77, 0.99} {
 				outside := 0.0
@@ -99,7 +99,7 @@ func TestKnownIntervals(t *testing.T) {
 		{1000, 1000, 0.999, math.Pow(0.0005, 1.0/1000), 1},
 		{2_000_000, 10_000_000, 0.999, 0.1995840, 0.2004164},
 	} {
-		low, high := series.ClopperPearson(c.k, c.n, c.level)
+		low, high := stats.ClopperPearson(c.k, c.n, c.level)
 		if math.Abs(low-c.low) > 5e-7 || math.Abs(high-c.high) > 5e-7 {
 			t.Errorf("%d of %d at %g: %.7f to %.7f, want %.7f to %.7f", c.k, c.n, c.level, low, high, c.low, c.high)
 		}
