@@ -1,0 +1,143 @@
+package plan
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/scenarios"
+)
+
+// axis is one dimension of a scenario's matrix.
+type axis struct {
+	key    string
+	values []any
+	at     []place
+}
+
+func cellsOf(d *drills.Drill, i int, w wishes) ([]Cell, error) {
+	sc, node := d.Spec.Scenarios[i], d.ScenarioNode(i)
+	s, err := scenarios.Get(sc.Name)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkAbsent(d, sc, node, s, w); err != nil {
+		return nil, err
+	}
+	axes := axesOf(d, sc, node, s, w)
+	if cellCount(axes) > maxCells {
+		return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
+	}
+	var out []Cell
+	for pick := range combinations(axes) {
+		cell, err := w.cell(d, sc, node, s, axes, pick)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, cell)
+	}
+	return out, nil
+}
+
+// checkAbsent refuses to vary a component that takes part with another provider only.
+func checkAbsent(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) error {
+	here := scenario.Versioned(s, w.on(d))
+	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
+		if !slices.Contains(here, key) && slices.Contains(scenario.Versioned(s, cluster.Everything()), key) {
+			return node.Find("matrix", key).Errorf("%s takes no part in scenario %s with the provider %s; the components there are %s", key, sc.Name, w.providerOf(d), strings.Join(here, ", "))
+		}
+	}
+	return nil
+}
+
+// maxCells bounds the matrix of one scenario: more is a slip of the pen.
+const maxCells = 1000
+
+func cellCount(axes []axis) int {
+	n := 1
+	for _, a := range axes {
+		if n *= len(a.values); n > maxCells {
+			break
+		}
+	}
+	return n
+}
+
+// axesOf sorts components before parameters, each by name, so that plans are stable.
+func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) []axis {
+	var out []axis
+	add := func(key string) {
+		a, list := axis{key: key, values: sc.Matrix[key]}, node.Find("matrix", key)
+		if a.values == nil {
+			a.values, list = d.Spec.Releases[key], d.Node("spec", "releases", key)
+		}
+		for j := range a.values {
+			a.at = append(a.at, place{node: list.Index(j)})
+		}
+		out = append(out, a)
+	}
+	versioned := scenario.Versioned(s, w.on(d))
+	for _, component := range versioned {
+		if v, ok := w.versions[component]; ok {
+			out = append(out, axis{key: component, values: []any{v.version}, at: []place{{flag: v.flag}}})
+		} else if sc.Matrix[component] != nil || d.Spec.Releases[component] != nil {
+			add(component)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
+		if _, set := w.set[key]; !set && !slices.Contains(versioned, key) {
+			add(key)
+		}
+	}
+	return out
+}
+
+// combinations yields one index for each axis, the last axis fastest.
+func combinations(axes []axis) func(yield func([]int) bool) {
+	return func(yield func([]int) bool) {
+		pick := make([]int, len(axes))
+		for {
+			if !yield(slices.Clone(pick)) {
+				return
+			}
+			i := len(axes) - 1
+			for ; i >= 0; i-- {
+				if pick[i]++; pick[i] < len(axes[i].values) {
+					break
+				}
+				pick[i] = 0
+			}
+			if i < 0 {
+				return
+			}
+		}
+	}
+}
+
+// applyAxis puts one value of the matrix into the cell and returns its label.
+func applyAxis(cell *Cell, params any, versioned []string, key string, value any, at strictyaml.Node) (string, error) {
+	if slices.Contains(versioned, key) {
+		version, ok := value.(string)
+		if !ok {
+			return "", at.Errorf("expected a version as text, such as v1.8.2")
+		}
+		if err := drills.CheckVersion(version); err != nil {
+			return "", at.Errorf("%v", err)
+		}
+		cell.Versions[key] = version
+		return key + "=" + version, nil
+	}
+	if err := at.As(key).Decode(params); err != nil {
+		return "", err
+	}
+	text, err := json.Marshal(value)
+	if err != nil {
+		return "", at.Errorf("%v", err)
+	}
+	return key + "=" + strings.Trim(string(text), `"`), nil
+}

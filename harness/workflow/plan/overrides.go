@@ -1,0 +1,182 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+)
+
+// Overrides are what the command line says beside the drill.
+type Overrides struct {
+	// Set replaces parameters, "name=YAML value", in every scenario that has them.
+	Set []string `json:"set,omitempty"`
+	// Rollout is the manifest that scenarios about a Rollout ask about.
+	Rollout string `json:"rollout,omitempty"`
+	// Deployment and StatefulSet are the same for scenarios about those.
+	Deployment  string `json:"deployment,omitempty"`
+	StatefulSet string `json:"statefulset,omitempty"`
+	// Versions replaces a component's matrix, "component=version or directory".
+	Versions []string `json:"versions,omitempty"`
+	// Kubernetes is short for the version "kubernetes=...".
+	Kubernetes string `json:"kubernetes,omitempty"`
+	Provider   string `json:"provider,omitempty"`
+	NodeImage  string `json:"nodeImage,omitempty"`
+	Repeat     int    `json:"repeat,omitempty"`   // 0: as the drill says
+	Parallel   int    `json:"parallel,omitempty"` // 0: as the drill says
+	// DefaultKubernetes replaces the built-in default version, which applies where neither the
+	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
+	DefaultKubernetes string `json:"-"`
+}
+
+// wishes are parsed overrides.
+type wishes struct {
+	set      map[string]*strictyaml.Document
+	versions map[string]versionWish
+	provider string
+	// nodeImage replaces that of the drill.
+	nodeImage         string
+	repeat            int
+	defaultKubernetes string
+}
+
+// versionWish is a version with the flag that it was given by.
+type versionWish struct{ version, flag string }
+
+func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
+	w := wishes{set: map[string]*strictyaml.Document{}, versions: map[string]versionWish{}, provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
+	w.defaultKubernetes = o.DefaultKubernetes
+	provider, err := cluster.Describe(w.providerOf(d))
+	if err != nil {
+		return w, fmt.Errorf("--provider: %w", err)
+	}
+	if o.NodeImage != "" && !provider.Uses(cluster.FieldNodeImage) {
+		return w, fmt.Errorf("--node-image means nothing to the provider %s", provider.Name)
+	}
+	if err := cluster.CheckNodeImage(o.NodeImage); err != nil {
+		return w, fmt.Errorf("--node-image: %w", err)
+	}
+	if err := w.checkForeign(d, provider); err != nil {
+		return w, err
+	}
+	if o.Repeat < 0 || o.Repeat > 1000 {
+		return w, fmt.Errorf("--repeat: %d is no number of repetitions, expected 1 to 1000", o.Repeat)
+	}
+	var params, components []string
+	for _, sc := range d.Spec.Scenarios {
+		s, err := scenarios.Get(sc.Name)
+		if err != nil {
+			return w, err
+		}
+		params = distinct(params, scenario.Names(s.Defaults()))
+		components = distinct(components, scenario.Versioned(s, w.on(d)))
+	}
+	for _, kv := range o.Set {
+		key, value, ok := strings.Cut(kv, "=")
+		if err := checkPair("--set "+kv, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
+			return w, err
+		}
+		if value == "-" { // standard input, and no list of nothing
+			value = strconv.Quote(value)
+		}
+		doc, err := strictyaml.ParseValue("--set "+kv, key, value)
+		if err != nil {
+			return w, err
+		}
+		w.set[key] = doc
+	}
+	for _, own := range []struct{ param, kind, file string }{{rolloutspec.Param, "Rollout", o.Rollout}, {"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
+		if own.file == "" {
+			continue
+		}
+		flag := fmt.Sprintf("--%s %s", own.param, own.file)
+		if !slices.Contains(params, own.param) {
+			return w, fmt.Errorf("%s: %s is not about a %s", flag, d.Metadata.Name, own.kind)
+		}
+		doc, err := strictyaml.ParseValue(flag, own.param, strconv.Quote(own.file))
+		if err != nil {
+			return w, err
+		}
+		w.set[own.param] = doc
+	}
+	for _, kv := range o.Versions {
+		component, version, ok := strings.Cut(kv, "=")
+		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY", components); err != nil {
+			if ok && toolchain.ByName(component).Name != "" && slices.Contains(params, "from") {
+				err = fmt.Errorf("%w; the versions of an upgrade are set with --set from=OLD --set to=NEW", err)
+			}
+			return w, err
+		}
+		if err := w.addVersion(component, version, "--version "+kv); err != nil {
+			return w, err
+		}
+	}
+	if o.Kubernetes == "" {
+		return w, nil
+	}
+	return w, w.addVersion(scenario.Kubernetes, o.Kubernetes, "--kubernetes "+o.Kubernetes)
+}
+
+// checkForeign refuses what a drill's own provider has no use for. Where the command
+// line asks for another provider, it is left out.
+func (w wishes) checkForeign(d *drills.Drill, provider cluster.Description) error {
+	if provider.Name != d.Spec.Cluster.Provider {
+		return nil
+	}
+	for _, field := range provider.Foreign() {
+		if node := d.Node("spec", "cluster", field); !node.IsZero() {
+			return node.Errorf("means nothing to the provider %s", provider.Name)
+		}
+	}
+	return nil
+}
+
+// providerOf is the provider that the drill's cells run on.
+func (w wishes) providerOf(d *drills.Drill) string {
+	return cmp.Or(w.provider, d.Spec.Cluster.Provider)
+}
+
+// on is what that provider offers.
+func (w wishes) on(d *drills.Drill) cluster.Capabilities { return cluster.Offered(w.providerOf(d)) }
+
+func (w wishes) addVersion(component, version, flag string) error {
+	if err := drills.CheckVersion(version); err != nil {
+		return fmt.Errorf("%s: %w", flag, err)
+	}
+	if _, twice := w.versions[component]; twice {
+		return fmt.Errorf("%s: %s is given twice; a matrix of versions belongs into a drill file", flag, component)
+	}
+	w.versions[component] = versionWish{version, flag}
+	return nil
+}
+
+// distinct appends the names that are not there yet.
+func distinct(names, more []string) []string {
+	for _, name := range more {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// checkPair refuses what is no NAME=VALUE, and a name that there is not.
+func checkPair(flag string, formed bool, name, noun, form string, names []string) error {
+	switch {
+	case !formed:
+		return fmt.Errorf("%s: expected %s with a %s of %s", flag, form, noun, strings.Join(names, ", "))
+	case !slices.Contains(names, name):
+		return fmt.Errorf("%s: no %s %q%s; there are %s", flag, noun, name, suggest.Hint(name, names), strings.Join(names, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package plan
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// finish checks the parameters as a whole and freezes them.
+func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
+	if err := load(s, params, node, from); err != nil {
+		return err
+	}
+	if err := settleReleases(cell, s, params); err != nil {
+		return blame(err, s, node, from)
+	}
+	for _, component := range s.Components(cluster.Offered(cell.Provider)) {
+		for _, version := range append([]string{cell.Versions[component]}, cell.Later[component]...) {
+			if dir, base := SplitVersion(version); dir != "" && base == "" {
+				return atNode(node, "%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model", component, dir, dir)
+			}
+		}
+	}
+	if err := checkNeeds(cell.Provider, s, params); err != nil {
+		if node.IsZero() {
+			return fmt.Errorf("scenario %s: %w", s.Name(), err)
+		}
+		return node.Errorf("%v", err)
+	}
+	if err := cmp.Or(check(s, params, ModelVersions(cell.Versions)), checkFits(cell, s, params)); err != nil {
+		return blame(workload.Blame(params, rolloutspec.Blame(params, err)), s, node, from)
+	}
+	raw, err := json.Marshal(params)
+	if err != nil {
+		return err
+	}
+	cell.Params = raw
+	on := cluster.Offered(cell.Provider)
+	cell.SharesCluster = shares(s, params, on)
+	expected := s.Expected(params)
+	if on.Has(cluster.Kubelet) {
+		expected += podTime
+	}
+	if !cell.SharesCluster {
+		expected += clusterOverhead(cell.Provider)
+	}
+	cell.ExpectedSec = expected.Seconds()
+	return nil
+}
+
+// load reads the files that the parameters name.
+func load(s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
+	given := func(param string) (string, bool) {
+		at, ok := from[param]
+		return at.Dir(), ok
+	}
+	if err := cmp.Or(rolloutspec.Load(params, given), workload.Load(params, given)); err != nil {
+		return blame(err, s, node, from)
+	}
+	loader, ok := s.(scenario.Loader)
+	if !ok {
+		return nil
+	}
+	if err := loader.Load(params, func(param string) string { return from[param].Dir() }); err != nil {
+		return blame(err, s, node, from)
+	}
+	return nil
+}
+
+// check holds the parameters against their bounds, and then asks the scenario.
+func check(s scenario.Scenario, params any, versions map[string]string) error {
+	if err := scenario.CheckBounds(params); err != nil {
+		return err
+	}
+	return s.Check(params, versions)
+}
