@@ -1,0 +1,40 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Always: the condition holds at every point of the window.
+type Always struct {
+	Cond   Cond
+	Window series.Window
+}
+
+func (c Always) Series() []string  { return []string{c.Cond.Series} }
+func (c Always) Predicted() string { return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value) }
+
+func (c Always) Eval(set *series.Set) (Finding, error) {
+	s, in, less, err := view(set, c.Cond.Series, c.Window)
+	if err != nil || less != nil {
+		return deref(less), err
+	}
+	points := s.Changes(in)
+	if len(points) == 0 {
+		return inconclusive(0, "no sample of %s inside the window", c.Cond.Series), nil
+	}
+	f := Finding{Status: Held, Observed: "always", Samples: len(points)}
+	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })
+	if len(wrong) == 0 {
+		return hidden(set, in, false, f, c.Cond.Series), nil
+	}
+	p, gap := certain(set, s, in, wrong)
+	f = f.at(p)
+	f.Status, f.Observed, f.Why = Broken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
+	if gap != nil {
+		return doubt(f, *gap), nil
+	}
+	return f, nil
+}

@@ -1,0 +1,102 @@
+package judge
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Unbounded is the Max of a Count or Growth that has none.
+const Unbounded = math.MaxInt32
+
+// Count: how many events of an event series fall into the window.
+// Witness is a series that must have points inside the window too, so that
+// silence proves something: a controller whose log was never read logs no
+// errors either. Without a witness, no event is inconclusive. For is how long parts
+// must have worked inside the window, as in Quiet; 0: that does not matter.
+type Count struct {
+	Of       string
+	Min, Max int // Max may be Unbounded
+	Witness  string
+	For      time.Duration
+	Window   series.Window
+}
+
+func (c Count) Series() []string    { return withWitness(c.Of, c.Witness) }
+func (c Count) witnesses() []string { return []string{c.Witness} }
+
+func withWitness(of, witness string) []string {
+	if witness == "" {
+		return []string{of}
+	}
+	return []string{of, witness}
+}
+
+func (c Count) Predicted() string {
+	if c.Min == c.Max {
+		return fmt.Sprint(c.Min)
+	}
+	if c.Max == Unbounded {
+		return fmt.Sprintf("at least %d", c.Min)
+	}
+	return fmt.Sprintf("%d to %d", c.Min, c.Max)
+}
+
+func (c Count) Eval(set *series.Set) (Finding, error) {
+	s, err := set.Get(c.Of)
+	if err != nil {
+		return Finding{}, err
+	}
+	if s.Kind != series.Event {
+		return Finding{}, fmt.Errorf("%s is a state, only events can be counted", c.Of)
+	}
+	in, ok := set.Resolve(c.Window)
+	if !ok {
+		return inconclusive(0, "the script did not run from step %q to the end of step %q", c.Window.From, c.Window.To), nil
+	}
+	points := s.Changes(in)
+	f := Finding{Status: Held, Observed: fmt.Sprint(len(points)), Samples: len(points)}
+	if c.Witness != "" {
+		seen, less, err := witnessed(set, c.Witness, c.Window)
+		if err != nil || less != nil {
+			return deref(less), err
+		}
+		f.Samples = max(len(points), seen)
+	} else if len(points) == 0 {
+		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
+	}
+	if why := Lifeless(set, in, c.For, ""); why != "" && len(points) <= c.Max {
+		return inconclusive(f.Samples, "%s, so there may have been more of %s", why, c.Of), nil
+	}
+	if len(points) < c.Min || len(points) > c.Max {
+		f.Status = Broken
+		f.Why = fmt.Sprintf("%s was seen %s", c.Of, times(len(points)))
+	}
+	if len(points) > c.Max {
+		return f.at(points[c.Max]), nil
+	}
+	return hidden(set, in, false, f, c.Of), nil
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+// witnessed counts the points of a witness inside a window; none is too little.
+func witnessed(set *series.Set, name string, w series.Window) (int, *Finding, error) {
+	s, in, less, err := view(set, name, w)
+	if err != nil || less != nil {
+		return 0, less, err
+	}
+	n := len(s.Changes(in))
+	if n == 0 {
+		f := inconclusive(0, "no sample of %s inside the window", name)
+		return 0, &f, nil
+	}
+	return n, nil, nil
+}

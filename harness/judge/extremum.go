@@ -1,0 +1,125 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Extremum: the greatest value of a series while a condition on another one
+// holds, and the value of a third series when it was first reached.
+type Extremum struct {
+	Of     string
+	While  Cond
+	Want   float64
+	First  *FirstAt
+	Window series.Window
+}
+
+// FirstAt is the value of a companion series at the first instant of the extremum.
+type FirstAt struct {
+	Of   string
+	Want float64
+	Unit string
+}
+
+func (c Extremum) Series() []string {
+	names := []string{c.Of, c.While.Series}
+	if c.First != nil {
+		names = append(names, c.First.Of)
+	}
+	return names
+}
+
+func (c Extremum) Predicted() string {
+	if c.First == nil {
+		return fmt.Sprintf("%.6g", c.Want)
+	}
+	return fmt.Sprintf("%.6g, first at %.6g %s", c.Want, c.First.Want, c.First.Unit)
+}
+
+func (c Extremum) Eval(set *series.Set) (Finding, error) {
+	for _, name := range c.Series() {
+		if _, _, less, err := view(set, name, c.Window); err != nil || less != nil {
+			return deref(less), err
+		}
+	}
+	in, _ := set.Resolve(c.Window)
+	states, err := set.Join(in, c.Series()...)
+	if err != nil {
+		return Finding{}, err
+	}
+	if len(states) == 0 {
+		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.Series(), ", ")), nil
+	}
+	var best *series.Joint
+	samples := 0
+	for i, st := range states {
+		if !c.While.Holds(st.Points[1].Value) {
+			continue
+		}
+		samples++
+		if best == nil || st.Points[0].Value.Num > best.Points[0].Value.Num {
+			best = &states[i]
+		}
+	}
+	if best == nil {
+		return inconclusive(0, "%s was never seen inside the window", c.While), nil
+	}
+	return hiddenUnlessExceeded(set, in, c, best, samples), nil
+}
+
+func hiddenUnlessExceeded(set *series.Set, in series.Interval, c Extremum, best *series.Joint, samples int) Finding {
+	value := best.Points[0].Value.Num
+	at := best.T
+	f := Finding{Status: Held, Observed: fmt.Sprintf("%.6g", value), Samples: samples, At: &at, Objects: distinctRefs(best.Points)}
+	if value != c.Want {
+		f.Status = Broken
+		f.Why = fmt.Sprintf("%s reached %.6g while %s", c.Of, value, c.While)
+		if value < c.Want {
+			f.Why = fmt.Sprintf("%s never passed %.6g while %s; %.6g was predicted", c.Of, value, c.While, c.Want)
+		}
+	}
+	if c.First != nil {
+		companion := best.Points[2].Value.Num
+		f.Observed = fmt.Sprintf("%.6g, first at %.6g %s", value, companion, c.First.Unit)
+		if f.Status == Held && companion != c.First.Want {
+			f.Status = Broken
+			f.Why = fmt.Sprintf("%s was first reached at %.6g %s", c.Of, companion, c.First.Unit)
+		}
+	}
+	if value > c.Want && c.sure(set, in, best) {
+		return f // seen is seen: no gap can undo it
+	}
+	return hidden(set, in, false, f, c.Series()...)
+}
+
+// sure says whether the value was there while the condition held, whatever the
+// gaps. What came during the gap of one of the two may have met another state
+// of it than the one known.
+func (c Extremum) sure(set *series.Set, in series.Interval, st *series.Joint) bool {
+	for i, name := range []string{c.Of, c.While.Series} {
+		s, err := set.Get(name)
+		if err != nil || doubtful(set, s, in, st.Points[i]) != nil {
+			return false
+		}
+		for _, g := range set.GapsOf(s.Resources, series.Interval{From: st.T, To: st.T}) {
+			if !g.Lossless || straddles(g, s, in) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func distinctRefs(points []series.Point) []string {
+	var out []string
+	for _, p := range points {
+		if p.Ref != "" && !slices.Contains(out, p.Ref) {
+			out = append(out, p.Ref)
+		}
+	}
+	return out
+}

@@ -1,0 +1,140 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Quiet: none of the series changes inside the window, nor after it until the
+// script does something else. Faults like to start after the drill "ended".
+// Silence proves something only while everybody works who could break it: each
+// part that gives signs of life must have worked for at least For, but for Away,
+// which is not to be there. Alive is a series that changes all the time, and may
+// not be silent for longer than MaxSilence. And the component may be asked for
+// something afterwards: Proof is what then became true.
+type Quiet struct {
+	Of         []string
+	For        time.Duration
+	Away       string
+	Alive      string
+	MaxSilence time.Duration
+	Proof      *Proof
+	Window     series.Window
+}
+
+// Proof is a condition that holds at the end of a window, and was not true
+// before it: what a component that lives does when it is asked to.
+type Proof struct {
+	Cond   Cond
+	Window series.Window
+}
+
+// missing says why the proof was not given, "" if it was.
+func (p Proof) missing(set *series.Set) (string, error) {
+	s, err := set.Get(p.Cond.Series)
+	if err != nil {
+		return "", err
+	}
+	in, ok := set.Resolve(p.Window)
+	if !ok {
+		return fmt.Sprintf("the script did not run from step %q to the end of step %q", p.Window.From, p.Window.To), nil
+	}
+	before, known := s.At(in.From)
+	after, _ := s.At(in.To)
+	if known && !p.Cond.Holds(before.Value) && p.Cond.Holds(after.Value) {
+		if g := doubtful(set, s, in, after); g != nil {
+			return fmt.Sprintf("%s, which leaves in doubt when %s came true", cut(*g), p.Cond), nil
+		}
+		return "", nil
+	}
+	return fmt.Sprintf("%s did not come true when it was asked for afterwards", p.Cond), nil
+}
+
+func (c Quiet) Series() []string {
+	out := slices.Clone(c.Of)
+	if c.Alive != "" {
+		out = append(out, c.Alive)
+	}
+	if c.Proof != nil {
+		out = append(out, c.Proof.Cond.Series)
+	}
+	return out
+}
+
+func (c Quiet) witnesses() []string { return []string{c.Alive} }
+
+// silence is the longest time inside the interval without a point of the series.
+func silence(s *series.Series, in series.Interval) time.Duration {
+	var longest time.Duration
+	last := time.Duration(0)
+	for _, p := range s.Points {
+		if p.T > in.From {
+			longest = max(longest, min(p.T, in.To)-last)
+		}
+		if p.T >= in.To {
+			return longest
+		}
+		last = p.T
+	}
+	return max(longest, in.To-last)
+}
+
+func (c Quiet) Predicted() string { return "no change for " + seconds(c.For) }
+
+func (c Quiet) Eval(set *series.Set) (Finding, error) {
+	samples := 0
+	for _, name := range c.Of {
+		s, in, less, err := view(set, name, c.Window)
+		if err != nil || less != nil {
+			return deref(less), err
+		}
+		if in.To-in.From < c.For {
+			return inconclusive(samples, "the quiet period lasted %s only", seconds(in.To-in.From)), nil
+		}
+		changes := s.Changes(aftermath(set, in))
+		samples += len(changes)
+		if _, known := s.At(in.From); known && s.Kind == series.State {
+			changes = changes[1:] // the value at the begin
+		}
+		if len(changes) > 0 {
+			p, gap := certain(set, s, in, changes)
+			f := Finding{Status: Broken, Observed: fmt.Sprintf("%s became %s", name, p.Value), Samples: samples}.at(p)
+			f.Why = fmt.Sprintf("%s changed %s after the end", name, seconds(p.T-in.From))
+			if gap != nil {
+				return doubt(f, *gap), nil
+			}
+			return f, nil
+		}
+	}
+	in, _ := set.Resolve(c.Window)
+	if why := Lifeless(set, in, c.For, c.Away); why != "" {
+		return inconclusive(samples, "%s, so the silence proves nothing", why), nil
+	}
+	if c.Alive != "" {
+		alive, err := set.Get(c.Alive)
+		if err != nil {
+			return Finding{}, err
+		}
+		if d := silence(alive, in); d > c.MaxSilence {
+			return inconclusive(samples, "%s gave no sign of life for %s, so its silence proves nothing", c.Alive, seconds(d)), nil
+		}
+	}
+	if c.Proof != nil {
+		why, err := c.Proof.missing(set)
+		if err != nil {
+			return Finding{}, err
+		}
+		if why != "" {
+			return inconclusive(samples, "%s, so the silence proves nothing", why), nil
+		}
+	}
+	lasted := in.To - in.From
+	if len(set.Signs) > 0 { // it lasts until all have worked for so long, which says nothing of what moves
+		lasted = c.For
+	}
+	f := Finding{Status: Held, Observed: "no change for " + seconds(lasted), Samples: samples}
+	return hidden(set, in, false, f, c.Of...), nil
+}
