@@ -39,7 +39,7 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {
-		s := istiodrestart.Scenario{}
+		s := istiodrestart.RestartScenario{}
 		params, err := scenario.With(s.Defaults(), c.name, []byte(c.value))
 		if err != nil {
 			t.Fatal(err)

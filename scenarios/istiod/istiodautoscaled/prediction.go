@@ -13,16 +13,16 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// stub is a caveat of every report.
-const stub = "the metrics API is a stub: the drill writes what a storm uses; the autoscaler, istiod and its connections are real"
+// metricsStubNote is a caveat of every report.
+const metricsStubNote = "the metrics API is a stub: the drill writes what a storm uses; the autoscaler, istiod and its connections are real"
 
 // seriesWanted is the size that the autoscaler gives.
 const seriesWanted = "replicas wanted"
 
 // Predict plays the model with nominal start times; its claims play it with the
 // recorded ones.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*AutoscaledParams)
 	n, err := p.Nominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -49,7 +49,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 		k.Spread(StepStorm, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RulePlateau),
 		k.Reconnects(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.Fleet().ReconnectRate()), connmodel.RuleSteadyRate),
 		k.Back(n))
-	out.Notes = append(out.Notes, stub)
+	out.Notes = append(out.Notes, metricsStubNote)
 	out.Definitions = slices.Concat(out.Definitions, autoscaling.Definitions(autoscaling.Counted), []series.Definition{{
 		Name: seriesWanted, Doc: "spec.replicas as the autoscaler writes it", Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {
 			if v.Spec.Replicas == nil {

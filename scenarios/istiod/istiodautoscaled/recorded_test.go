@@ -11,19 +11,19 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-const recorded = "testdata/without-behavior"
+const autoscaledRecording = "testdata/without-behavior"
 
-func TestARealRecordingPasses(t *testing.T) {
+func TestAutoscaledRecordingPasses(t *testing.T) {
 	t.Parallel()
-	enginetest.Pass(t, recorded)
+	enginetest.Pass(t, autoscaledRecording)
 }
 
-func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
+func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
-	enginetest.AlterBreaks(t, "one replica more", recorded, func(tp *enginetest.Tape) {
+	enginetest.AlterBreaks(t, "one replica more", autoscaledRecording, func(tp *enginetest.Tape) {
 		tp.Set(tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 6 }), 7, "spec", "replicas")
 	}, "sizes")
-	enginetest.AlterBreaks(t, "the metric is lost", recorded, func(tp *enginetest.Tape) {
+	enginetest.AlterBreaks(t, "the metric is lost", autoscaledRecording, func(tp *enginetest.Tape) {
 		lost := []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetExternalMetric"}}
 		for i := tp.StepBegin(istiodautoscaled.StepStorm); i < len(tp.Facts); i++ {
 			if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
@@ -31,7 +31,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			}
 		}
 	}, "active")
-	enginetest.AlterBreaks(t, "nobody finds a new replica", recorded, func(tp *enginetest.Tape) {
+	enginetest.AlterBreaks(t, "nobody finds a new replica", autoscaledRecording, func(tp *enginetest.Tape) {
 		for i, f := range tp.Facts {
 			if f.Connection != nil && f.Connection.Replica == "istiod-5" {
 				elsewhere := *f.Connection

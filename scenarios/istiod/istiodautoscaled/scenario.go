@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// AutoscaledParams are the scenario's parameters.
+type AutoscaledParams struct {
 	connections.Fleet
 	MaxReplicas int               `json:"maxReplicas" min:"2" max:"40" doc:"most replicas of the autoscaler; the least are those at the begin"`
 	Storm       int               `json:"storm" min:"100" max:"1000" doc:"what each replica would use during the storm, in percent of the autoscaler's target; the drill writes it, as pushes of a small fleet use next to nothing"`
@@ -30,32 +30,32 @@ const (
 	StepStorm     = "push storm"
 )
 
-// Scenario is istiod-autoscaled.
-type Scenario struct{ connections.Base }
+// AutoscaledScenario is istiod-autoscaled.
+type AutoscaledScenario struct{ connections.Base }
 
-var _ scenario.Scenario = Scenario{}
+var _ scenario.Scenario = AutoscaledScenario{}
 
-func (Scenario) Name() string { return "istiod-autoscaled" }
+func (AutoscaledScenario) Name() string { return "istiod-autoscaled" }
 
-func (Scenario) Summary() string {
+func (AutoscaledScenario) Summary() string {
 	return "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?"
 }
 
 // Needs: the replicas are processes that follow the size which the autoscaler gives.
-func (Scenario) Needs(params any) cluster.Capabilities {
-	return append(params.(*Params).Fleet.Needs(), cluster.Processes)
+func (AutoscaledScenario) Needs(params any) cluster.Capabilities {
+	return append(params.(*AutoscaledParams).Fleet.Needs(), cluster.Processes)
 }
 
 // Defaults scale three replicas to six, and have connections that are older than the storm.
-func (Scenario) Defaults() any {
-	p := &Params{Fleet: connections.DefaultFleet(3, 300), MaxReplicas: 10, Storm: 200, StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
+func (AutoscaledScenario) Defaults() any {
+	p := &AutoscaledParams{Fleet: connections.DefaultFleet(3, 300), MaxReplicas: 10, Storm: 200, StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
 	p.Watch = scenario.Duration(20 * time.Second)
 	return p
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (AutoscaledScenario) Check(params any, _ map[string]string) error {
+	p := params.(*AutoscaledParams)
 	if p.MaxReplicas <= p.Replicas {
 		return scenario.Refuse("maxReplicas", "%d are no more than the %d there are at the begin", p.MaxReplicas, p.Replicas)
 	}
@@ -68,7 +68,7 @@ func (Scenario) Check(params any, _ map[string]string) error {
 }
 
 // up are the sizes that the storm leads to, with that at the begin.
-func (p *Params) up() []int {
+func (p *AutoscaledParams) up() []int {
 	rules, _ := hpa.RulesFor("newest")
 	a := rules.New(hpa.Bounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 	out := []int{p.Replicas}
@@ -82,16 +82,16 @@ func (p *Params) up() []int {
 }
 
 // most is the greatest size.
-func (p *Params) most() int { return slices.Max(p.up()) }
+func (p *AutoscaledParams) most() int { return slices.Max(p.up()) }
 
 // load is what all replicas use together, each so many percent of its target: the storm is
 // the same however many share it.
-func (p *Params) load(percent int) hpa.External {
+func (p *AutoscaledParams) load(percent int) hpa.External {
 	return autoscaling.External(percent * p.Replicas)
 }
 
 // stabilize is how long the autoscaler remembers the storm.
-func (p *Params) stabilize() time.Duration {
+func (p *AutoscaledParams) stabilize() time.Duration {
 	if p.Stabilize < 0 {
 		return hpa.Stabilization
 	}
@@ -99,18 +99,18 @@ func (p *Params) stabilize() time.Duration {
 }
 
 // lasts is how long it takes until the autoscaler has taken the replicas away again.
-func (p *Params) lasts() time.Duration {
+func (p *AutoscaledParams) lasts() time.Duration {
 	return p.StormFor.Std() + p.stabilize() + autoscaling.SyncPeriod
 }
 
-func (Scenario) Expected(params any) time.Duration {
-	p := params.(*Params)
+func (AutoscaledScenario) Expected(params any) time.Duration {
+	p := params.(*AutoscaledParams)
 	const setUp = 20 * time.Second
 	return setUp + p.lasts() + p.Fleet.Expected(p.Settled(p.events()))
 }
 
 // events are those of the model, after the stimulus.
-func (p *Params) events() []connmodel.Event {
+func (p *AutoscaledParams) events() []connmodel.Event {
 	joined := p.most() - p.Replicas
 	ready := slices.Repeat([]time.Duration{autoscaling.SyncPeriod/2 + connections.Start}, joined)
 	var leaving []int

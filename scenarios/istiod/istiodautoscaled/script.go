@@ -18,12 +18,12 @@ import (
 // deployments is the resource of what the autoscaler scales.
 const deployments = "deployments.apps"
 
-// look is the time between two looks at the size that the autoscaler wants.
-const look = 100 * time.Millisecond
+// scalePollInterval is the time between two looks at the size that the autoscaler wants.
+const scalePollInterval = 100 * time.Millisecond
 
 // Script brings up an autoscaler that is content, and then the fleet and the storm.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
-	p := params.(*Params)
+func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*AutoscaledParams)
 	readings := autoscaling.Readings{Stage: st}
 	if err := st.Step(ctx, StepMeter, func(ctx context.Context) error { return readings.Serve(ctx, 100*p.Replicas) }); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 }
 
 // autoscale makes the autoscaler with what it scales, and waits until it rests.
-func (p *Params) autoscale(ctx context.Context, st *driver.Stage) error {
+func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Stage) error {
 	istiod := &appsv1.Deployment{}
 	if err := autoscaling.Read("istiod/deployment.yaml", istiod); err != nil {
 		return err
@@ -73,7 +73,7 @@ func (p *Params) autoscale(ctx context.Context, st *driver.Stage) error {
 
 // storm writes what a storm uses and then what is usual, and gives istiod the size that the
 // autoscaler wants, until that is the first one again.
-func (p *Params) storm(ctx context.Context, st *driver.Stage, readings autoscaling.Readings) error {
+func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Stage, readings autoscaling.Readings) error {
 	if err := readings.Load(ctx, p.Storm*p.Replicas); err != nil {
 		return err
 	}
@@ -99,14 +99,14 @@ func (p *Params) storm(ctx context.Context, st *driver.Stage, readings autoscali
 		case past > limit:
 			return fmt.Errorf("%d replicas again: %w within %s, there are %d", p.Replicas, driver.ErrNotReached, limit, size)
 		}
-		if err := st.Pass(ctx, look); err != nil {
+		if err := st.Pass(ctx, scalePollInterval); err != nil {
 			return err
 		}
 	}
 }
 
 // wanted is the size that the autoscaler has written last.
-func (p *Params) wanted(st *driver.Stage) int {
+func (p *AutoscaledParams) wanted(st *driver.Stage) int {
 	for _, o := range st.Recorder.Objects(deployments, st.Namespace) {
 		var v series.View
 		if json.Unmarshal(o.Body, &v) == nil && v.Spec.Replicas != nil {

@@ -35,7 +35,7 @@ func (u unused) Predicted() string {
 func (unused) Series() []string { return nil }
 
 // chance of each replica that the storm brings to get no connection, at nominal times.
-func (p *Params) chance() []float64 {
+func (p *AutoscaledParams) chance() []float64 {
 	there := p.lasts() - autoscaling.SyncPeriod/2 - connections.Start
 	return slices.Repeat([]float64{none(p.Fleet, there, p.most())}, p.most()-p.Replicas)
 }

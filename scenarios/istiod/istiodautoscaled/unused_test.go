@@ -36,22 +36,24 @@ func TestWhatIsLikelyHoldsForNearlyAllDraws(t *testing.T) {
 func TestTheStormDoublesTheReplicas(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		change func(p *Params)
+		change func(p *AutoscaledParams)
 		up     []int
 		refuse bool
 	}{
-		"as it is":             {func(*Params) {}, []int{3, 6}, false},
-		"up to the most":       {func(p *Params) { p.MaxReplicas = 5 }, []int{3, 5}, false},
-		"twice":                {func(p *Params) { p.Storm, p.MaxReplicas, p.StormFor = 400, 20, scenario.Duration(time.Minute) }, []int{3, 6, 12}, false},
-		"within the tolerance": {func(p *Params) { p.Storm = 105 }, []int{3}, true},
+		"as it is":       {func(*AutoscaledParams) {}, []int{3, 6}, false},
+		"up to the most": {func(p *AutoscaledParams) { p.MaxReplicas = 5 }, []int{3, 5}, false},
+		"twice": {func(p *AutoscaledParams) {
+			p.Storm, p.MaxReplicas, p.StormFor = 400, 20, scenario.Duration(time.Minute)
+		}, []int{3, 6, 12}, false},
+		"within the tolerance": {func(p *AutoscaledParams) { p.Storm = 105 }, []int{3}, true},
 	} {
-		p := Scenario{}.Defaults().(*Params)
+		p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
 		c.change(p)
 		got := p.up()
 		if len(got) != len(c.up) || got[len(got)-1] != c.up[len(c.up)-1] {
 			t.Errorf("%s: %v, want %v", name, got, c.up)
 		}
-		if err := (Scenario{}).Check(p, nil); (err != nil) != c.refuse {
+		if err := (AutoscaledScenario{}).Check(p, nil); (err != nil) != c.refuse {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -60,7 +62,7 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 // The more connections end while a replica is there, the less likely it is to get none.
 func TestAReplicaThatStaysGetsAConnection(t *testing.T) {
 	t.Parallel()
-	p := Scenario{}.Defaults().(*Params)
+	p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)
 	short := p.chance()[0]
 	p.Stabilize = -1
 	if long := p.chance()[0]; long >= short || short > 0.5 || math.IsNaN(long) {

@@ -7,7 +7,7 @@ import (
 
 // incident is what was read in the production incident that the drill istiod-incident
 // plays, beside the model; nothing of other fleets.
-func (p *Params) incident() []judge.Table {
+func (p *MassEvictionParams) incident() []judge.Table {
 	seen := connmodel.SeenIncident()
 	if p.Replicas != seen.Loss.Replicas || p.Connections != seen.Loss.Connections {
 		return nil

@@ -12,8 +12,8 @@ import (
 
 // Predict plays the model with nominal start times; its claims play it with the
 // recorded ones.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*MassEvictionParams)
 	n, err := p.Nominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -29,7 +29,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	)
 	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
 	out.Claims = append(out.Claims, k.Back(n))
-	if p.How == Evict && in.On.Has(cluster.Kubelet) {
+	if p.How == HowEvict && in.On.Has(cluster.Kubelet) {
 		p.budget(&out)
 	}
 	out.Tables = append([]judge.Table{p.laws(), n.Table("the fleet after the eviction")}, p.incident()...)
@@ -37,7 +37,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 }
 
 // laws are the numbers of the closed forms, for people.
-func (p *Params) laws() judge.Table {
+func (p *MassEvictionParams) laws() judge.Table {
 	loss := connmodel.MassLoss{
 		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Back: p.Evict,
 		ReadyAfter: p.ReplacedAfter.Std() + connections.Start, Lifetime: p.Lifetime(),

@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// RestartParams are the scenario's parameters.
+type RestartParams struct {
 	connections.Fleet
 	To       string             `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
 	MaxSurge intorpercent.Share `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
@@ -29,28 +29,30 @@ type Params struct {
 // StepRestart is the stimulus.
 const StepRestart = "restart istiod"
 
-// Scenario is istiod-restart.
-type Scenario struct{ connections.Base }
+// RestartScenario is istiod-restart.
+type RestartScenario struct{ connections.Base }
 
 var (
-	_ scenario.Scenario = Scenario{}
-	_ scenario.Upgrader = Scenario{}
+	_ scenario.Scenario = RestartScenario{}
+	_ scenario.Upgrader = RestartScenario{}
 )
 
-func (Scenario) Name() string { return "istiod-restart" }
+func (RestartScenario) Name() string { return "istiod-restart" }
 
-func (Scenario) Summary() string {
+func (RestartScenario) Summary() string {
 	return "replace every replica of istiod: how long are proxies without a control plane, and what comes back an age later?"
 }
 
-func (Scenario) Needs(params any) cluster.Capabilities { return params.(*Params).Fleet.Needs() }
-
-func (Scenario) Defaults() any {
-	return &Params{Fleet: connections.DefaultFleet(4, 300), MaxSurge: intorpercent.Share{Value: 100, Percent: true}}
+func (RestartScenario) Needs(params any) cluster.Capabilities {
+	return params.(*RestartParams).Fleet.Needs()
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (RestartScenario) Defaults() any {
+	return &RestartParams{Fleet: connections.DefaultFleet(4, 300), MaxSurge: intorpercent.Share{Value: 100, Percent: true}}
+}
+
+func (RestartScenario) Check(params any, _ map[string]string) error {
+	p := params.(*RestartParams)
 	if v := scenario.ModelVersion(p.To); p.To != "" && !semver.IsValid(v) {
 		return scenario.Refuse("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
 	}
@@ -61,38 +63,38 @@ func (Scenario) Check(params any, _ map[string]string) error {
 }
 
 // Releases are the cell's own and the one that takes its place.
-func (Scenario) Releases(params any) map[string][]string {
-	p := params.(*Params)
+func (RestartScenario) Releases(params any) map[string][]string {
+	p := params.(*RestartParams)
 	if p.To == "" {
 		return nil
 	}
 	return map[string][]string{scenario.Istiod: {"", p.To}}
 }
 
-func (Scenario) Expected(params any) time.Duration {
-	p := params.(*Params)
+func (RestartScenario) Expected(params any) time.Duration {
+	p := params.(*RestartParams)
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
 	return time.Duration(batches)*connections.Start + p.Fleet.Expected(p.settled())
 }
 
 // surge is in replicas.
-func (p *Params) surge() int { return max(1, min(p.Replicas, p.MaxSurge.Of(p.Replicas, true))) }
+func (p *RestartParams) surge() int { return max(1, min(p.Replicas, p.MaxSurge.Of(p.Replicas, true))) }
 
 // events are those of the model: a replica goes when another is Ready.
-func (p *Params) events() []connmodel.Event {
+func (p *RestartParams) events() []connmodel.Event {
 	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: connections.Start, How: connections.Departure(connections.SIGTERM)}.Events()
 }
 
 // settled is how long the fleet is watched: until the echo of the restart is over.
-func (p *Params) settled() time.Duration { return p.Lifetime().Longest() + echoTail }
+func (p *RestartParams) settled() time.Duration { return p.Lifetime().Longest() + echoTail }
 
 // echoTail is what the echo comes later than a life: the time in which the proxies
 // were cut and found another replica.
 const echoTail = 25 * time.Second
 
 // Script replaces all replicas and watches for an age.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
-	p := params.(*Params)
+func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*RestartParams)
 	return p.Fleet.Script(ctx, st, connections.Stimulus{
 		Step: StepRestart, Replicas: p.Replicas, Settled: p.settled(),
 		Do: func(ctx context.Context, st *driver.Stage) error {
@@ -105,8 +107,8 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 
 // Predict plays the model with nominal start times; its claims play it with the
 // recorded ones.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*RestartParams)
 	n, err := p.Nominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -131,7 +133,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-func (p *Params) laws() judge.Table {
+func (p *RestartParams) laws() judge.Table {
 	f := connmodel.Fleet{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.Lifetime()}
 	from, to := p.Lifetime().Wave(1)
 	half, _ := p.Lifetime().HalfLife()

@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// ScaleOutParams are the scenario's parameters.
+type ScaleOutParams struct {
 	connections.Fleet
 	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
 	Grow     int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
@@ -27,25 +27,27 @@ type Params struct {
 // StepScale is the stimulus.
 const StepScale = "scale istiod out"
 
-// Scenario is istiod-scale-out.
-type Scenario struct{ connections.Base }
+// ScaleOutScenario is istiod-scale-out.
+type ScaleOutScenario struct{ connections.Base }
 
-var _ scenario.Scenario = Scenario{}
+var _ scenario.Scenario = ScaleOutScenario{}
 
-func (Scenario) Name() string { return "istiod-scale-out" }
+func (ScaleOutScenario) Name() string { return "istiod-scale-out" }
 
-func (Scenario) Summary() string {
+func (ScaleOutScenario) Summary() string {
 	return "give istiod more replicas: when do they carry their share of the connections?"
 }
 
-func (Scenario) Needs(params any) cluster.Capabilities { return params.(*Params).Fleet.Needs() }
-
-func (Scenario) Defaults() any {
-	return &Params{Fleet: connections.DefaultFleet(3, 300), To: 6}
+func (ScaleOutScenario) Needs(params any) cluster.Capabilities {
+	return params.(*ScaleOutParams).Fleet.Needs()
 }
 
-func (Scenario) Check(params any, _ map[string]string) error {
-	p := params.(*Params)
+func (ScaleOutScenario) Defaults() any {
+	return &ScaleOutParams{Fleet: connections.DefaultFleet(3, 300), To: 6}
+}
+
+func (ScaleOutScenario) Check(params any, _ map[string]string) error {
+	p := params.(*ScaleOutParams)
 	if p.To <= p.Replicas {
 		return scenario.Refuse("to", "%d replicas are no more than the %d there are at the begin", p.To, p.Replicas)
 	}
@@ -55,20 +57,20 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return p.Fleet.Check()
 }
 
-func (Scenario) Expected(params any) time.Duration {
-	p := params.(*Params)
+func (ScaleOutScenario) Expected(params any) time.Duration {
+	p := params.(*ScaleOutParams)
 	return p.GrowOver.Std() + p.Fleet.Expected(p.Settled(p.events()))
 }
 
 // events are those of the model, after the stimulus.
-func (p *Params) events() []connmodel.Event {
+func (p *ScaleOutParams) events() []connmodel.Event {
 	ready := slices.Repeat([]time.Duration{connections.Start}, p.To-p.Replicas)
 	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
 }
 
 // Script scales istiod out, and lets proxies come meanwhile.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
-	p := params.(*Params)
+func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*ScaleOutParams)
 	return p.Fleet.Script(ctx, st, connections.Stimulus{
 		Step: StepScale, Replicas: p.To, Settled: p.Settled(p.events()),
 		Do: func(ctx context.Context, st *driver.Stage) error {
@@ -82,8 +84,8 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 
 // Predict plays the model with nominal start times; its claims play it with the
 // recorded ones.
-func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
-	p := in.Params.(*Params)
+func (ScaleOutScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*ScaleOutParams)
 	n, err := p.Nominal(p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -99,7 +101,7 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-func (p *Params) laws() judge.Table {
+func (p *ScaleOutParams) laws() judge.Table {
 	s := connmodel.ScaleOut{Connections: p.Connections, From: p.Replicas, To: p.To, Joining: p.Grow, Lifetime: p.Lifetime()}
 	f := s.Fleet()
 	life := p.Lifetime()
