@@ -7,7 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
-	"reckon.dev/reckon/scenarios/istiod/istiodrestart"
+	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
 func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {
-		s := istiodrestart.RestartScenario{}
+		s := connections.RestartScenario{}
 		params, err := scenario.With(s.Defaults(), c.name, []byte(c.value))
 		if err != nil {
 			t.Fatal(err)

@@ -22,11 +22,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/upgrademidflight"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 	"reckon.dev/reckon/scenarios/imported"
-	"reckon.dev/reckon/scenarios/istiod/istiodautoscaled"
+	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/istiod/istiodcost"
-	"reckon.dev/reckon/scenarios/istiod/istiodmasseviction"
-	"reckon.dev/reckon/scenarios/istiod/istiodrestart"
-	"reckon.dev/reckon/scenarios/istiod/istiodscaleout"
 	"reckon.dev/reckon/scenarios/istiod/istiodthrottle"
 	"reckon.dev/reckon/scenarios/kubernetes/autoscaledapply"
 	"reckon.dev/reckon/scenarios/kubernetes/autoscaledupdate"
@@ -72,10 +69,10 @@ func All() []scenario.Scenario {
 		sharedbudget.Scenario{},
 		autoscaledupdate.Scenario{},
 		autoscaledapply.Scenario{},
-		istiodmasseviction.MassEvictionScenario{},
-		istiodscaleout.ScaleOutScenario{},
-		istiodautoscaled.AutoscaledScenario{},
-		istiodrestart.RestartScenario{},
+		connections.MassEvictionScenario{},
+		connections.ScaleOutScenario{},
+		connections.AutoscaledScenario{},
+		connections.RestartScenario{},
 		istiodthrottle.Scenario{},
 		istiodcost.Scenario{},
 	}

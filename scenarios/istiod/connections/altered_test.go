@@ -11,8 +11,6 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
-	"reckon.dev/reckon/scenarios/istiod/istiodmasseviction"
-	"reckon.dev/reckon/scenarios/istiod/istiodrestart"
 )
 
 // What real istiods did, once of each scenario at its defaults (mass-eviction with
@@ -115,7 +113,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 				}
 			}
 		}, "lives"},
-		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Tape) { stick(tp, tp.StepBegin(istiodmasseviction.StepEvict)) }, "spread"},
+		"all orphans choose one replica":                  {eviction, func(tp *enginetest.Tape) { stick(tp, tp.StepBegin(connections.StepEvict)) }, "spread"},
 		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Tape) { stick(tp, 0) }, "steady-spread"},
 		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Tape) {
 			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
@@ -247,7 +245,7 @@ func TestWhatIsNotKnownIsInconclusive(t *testing.T) {
 			said(tp, func(*recording.Fact, kubeproxy.Saying) bool { return false })
 		}, "and kube-proxy of 0", restartOfPods},
 		"kube-proxy was not told of a change": {func(tp *enginetest.Tape) {
-			begin := tp.Facts[tp.StepBegin(istiodrestart.StepRestart)].At()
+			begin := tp.Facts[tp.StepBegin(connections.StepRestart)].At()
 			gone := false
 			said(tp, func(_ *recording.Fact, s kubeproxy.Saying) bool {
 				if s.What == kubeproxy.Told && !gone && s.At > begin {

@@ -1,7 +1,4 @@
-// Package istiodrestart is the scenario istiod-restart: every replica of istiod is
-// replaced, as a rollout restart or an upgrade does. Every connection moves, and those
-// that moved together end together.
-package istiodrestart
+package connections
 
 import (
 	"context"
@@ -16,12 +13,11 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
 // RestartParams are the scenario's parameters.
 type RestartParams struct {
-	connections.Fleet
+	Fleet
 	To       string             `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
 	MaxSurge intorpercent.Share `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
 }
@@ -30,7 +26,7 @@ type RestartParams struct {
 const StepRestart = "restart istiod"
 
 // RestartScenario is istiod-restart.
-type RestartScenario struct{ connections.Base }
+type RestartScenario struct{ Base }
 
 var (
 	_ scenario.Scenario = RestartScenario{}
@@ -48,7 +44,7 @@ func (RestartScenario) Needs(params any) cluster.Capabilities {
 }
 
 func (RestartScenario) Defaults() any {
-	return &RestartParams{Fleet: connections.DefaultFleet(4, 300), MaxSurge: intorpercent.Share{Value: 100, Percent: true}}
+	return &RestartParams{Fleet: DefaultFleet(4, 300), MaxSurge: intorpercent.Share{Value: 100, Percent: true}}
 }
 
 func (RestartScenario) Check(params any, _ map[string]string) error {
@@ -74,7 +70,7 @@ func (RestartScenario) Releases(params any) map[string][]string {
 func (RestartScenario) Expected(params any) time.Duration {
 	p := params.(*RestartParams)
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
-	return time.Duration(batches)*connections.Start + p.Fleet.Expected(p.settled())
+	return time.Duration(batches)*Start + p.Fleet.Expected(p.settled())
 }
 
 // surge is in replicas.
@@ -82,7 +78,7 @@ func (p *RestartParams) surge() int { return max(1, min(p.Replicas, p.MaxSurge.O
 
 // events are those of the model: a replica goes when another is Ready.
 func (p *RestartParams) events() []connmodel.Event {
-	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: connections.Start, How: connections.Departure(connections.SIGTERM)}.Events()
+	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: Start, How: Departure(SIGTERM)}.Events()
 }
 
 // settled is how long the fleet is watched: until the echo of the restart is over.
@@ -95,7 +91,7 @@ const echoTail = 25 * time.Second
 // Script replaces all replicas and watches for an age.
 func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*RestartParams)
-	return p.Fleet.Script(ctx, st, connections.Stimulus{
+	return p.Fleet.Script(ctx, st, Stimulus{
 		Step: StepRestart, Replicas: p.Replicas, Settled: p.settled(),
 		Do: func(ctx context.Context, st *driver.Stage) error {
 			spec := p.Istiod()
@@ -113,13 +109,13 @@ func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := connections.NewKey(p.Fleet, in)
+	k := NewKey(p.Fleet, in)
 	typical, longest := n.OutageTexts()
 	out := k.Prediction(in.Guards, n)
 	// New replicas get Ready before old ones leave, and not all at the same time: for
 	// that moment the nominal instants say nothing.
 	for i := range out.Guards {
-		if out.Guards[i].ID == connections.HottestGuard {
+		if out.Guards[i].ID == HottestGuard {
 			out.Guards[i].Expected = nil
 		}
 	}
@@ -137,8 +133,8 @@ func (p *RestartParams) laws() judge.Table {
 	f := connmodel.Fleet{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.Lifetime()}
 	from, to := p.Lifetime().Wave(1)
 	half, _ := p.Lifetime().HalfLife()
-	rate, chance := connections.EquilibriumRows(f, "")
-	return connections.Laws(
+	rate, chance := EquilibriumRows(f, "")
+	return Laws(
 		rate, chance,
 		[2]string{"replicas replaced at once", fmt.Sprintf("%d of %d", p.surge(), p.Replicas)},
 		[2]string{"connections that move", fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},

@@ -1,4 +1,4 @@
-package istiodautoscaled_test
+package connections_test
 
 import (
 	"testing"
@@ -6,12 +6,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/scenarios/istiod/istiodautoscaled"
+	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-const autoscaledRecording = "testdata/without-behavior"
+const autoscaledRecording = "testdata/autoscaled-without-behavior"
 
 func TestAutoscaledRecordingPasses(t *testing.T) {
 	t.Parallel()
@@ -25,7 +25,7 @@ func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 	}, "sizes")
 	enginetest.AlterBreaks(t, "the metric is lost", autoscaledRecording, func(tp *enginetest.Tape) {
 		lost := []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetExternalMetric"}}
-		for i := tp.StepBegin(istiodautoscaled.StepStorm); i < len(tp.Facts); i++ {
+		for i := tp.StepBegin(connections.StepStorm); i < len(tp.Facts); i++ {
 			if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
 				tp.Set(i, lost, "status", "conditions")
 			}

@@ -1,4 +1,4 @@
-package istiodautoscaled
+package connections
 
 import (
 	"math"

@@ -1,6 +1,4 @@
-// Package istiodscaleout is the scenario istiod-scale-out: istiod gets more
-// replicas, and its connections do not move to them until their age ends them.
-package istiodscaleout
+package connections
 
 import (
 	"context"
@@ -13,12 +11,11 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
 // ScaleOutParams are the scenario's parameters.
 type ScaleOutParams struct {
-	connections.Fleet
+	Fleet
 	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
 	Grow     int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
 	GrowOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
@@ -28,7 +25,7 @@ type ScaleOutParams struct {
 const StepScale = "scale istiod out"
 
 // ScaleOutScenario is istiod-scale-out.
-type ScaleOutScenario struct{ connections.Base }
+type ScaleOutScenario struct{ Base }
 
 var _ scenario.Scenario = ScaleOutScenario{}
 
@@ -43,7 +40,7 @@ func (ScaleOutScenario) Needs(params any) cluster.Capabilities {
 }
 
 func (ScaleOutScenario) Defaults() any {
-	return &ScaleOutParams{Fleet: connections.DefaultFleet(3, 300), To: 6}
+	return &ScaleOutParams{Fleet: DefaultFleet(3, 300), To: 6}
 }
 
 func (ScaleOutScenario) Check(params any, _ map[string]string) error {
@@ -64,14 +61,14 @@ func (ScaleOutScenario) Expected(params any) time.Duration {
 
 // events are those of the model, after the stimulus.
 func (p *ScaleOutParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{connections.Start}, p.To-p.Replicas)
+	ready := slices.Repeat([]time.Duration{Start}, p.To-p.Replicas)
 	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
 }
 
 // Script scales istiod out, and lets proxies come meanwhile.
 func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*ScaleOutParams)
-	return p.Fleet.Script(ctx, st, connections.Stimulus{
+	return p.Fleet.Script(ctx, st, Stimulus{
 		Step: StepScale, Replicas: p.To, Settled: p.Settled(p.events()),
 		Do: func(ctx context.Context, st *driver.Stage) error {
 			if err := st.ControlPlane.Scale(ctx, p.To); err != nil || p.Grow == 0 {
@@ -90,7 +87,7 @@ func (ScaleOutScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := connections.NewKey(p.Fleet, in)
+	k := NewKey(p.Fleet, in)
 	out := k.Prediction(in.Guards, n)
 	out.Claims = append(k.Steady(),
 		k.Spread(StepScale, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RuleHardEnd, connmodel.RuleGrowth),
@@ -105,12 +102,12 @@ func (p *ScaleOutParams) laws() judge.Table {
 	s := connmodel.ScaleOut{Connections: p.Connections, From: p.Replicas, To: p.To, Joining: p.Grow, Lifetime: p.Lifetime()}
 	f := s.Fleet()
 	life := p.Lifetime()
-	rate, chance := connections.EquilibriumRows(f, " at the end")
-	return connections.Laws(
+	rate, chance := EquilibriumRows(f, " at the end")
+	return Laws(
 		rate, chance,
 		[2]string{"CoV when the new replicas are Ready", fmt.Sprintf("%.0f %%", 100*s.CoV(0))},
 		[2]string{"and half a mean life later", fmt.Sprintf("%.0f %%", 100*s.CoV(life.Mean()/2))},
-		[2]string{"nine in ten connections have chosen anew after", connections.Seconds(life.Shortest())},
-		[2]string{"all of them after", connections.Seconds(life.Longest())},
+		[2]string{"nine in ten connections have chosen anew after", Seconds(life.Shortest())},
+		[2]string{"all of them after", Seconds(life.Longest())},
 	)
 }

@@ -1,0 +1,222 @@
+package connections
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/component"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+// How replicas are taken away.
+const (
+	HowKill      = "kill"
+	HowTerminate = "terminate"
+	HowEvict     = "evict"
+	HowStop      = "stop"
+)
+
+// MassEvictionParams are the scenario's parameters.
+type MassEvictionParams struct {
+	Fleet
+	Evict         int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
+	How           string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
+	ReplacedAfter scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
+}
+
+// StepEvict is the stimulus.
+const StepEvict = "evict istiod"
+
+// MassEvictionScenario is istiod-mass-eviction.
+type MassEvictionScenario struct{ Base }
+
+var _ scenario.Scenario = MassEvictionScenario{}
+
+func (MassEvictionScenario) Name() string { return "istiod-mass-eviction" }
+
+func (MassEvictionScenario) Summary() string {
+	return "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?"
+}
+
+// Needs hands on processes for what nobody can ask of a Deployment.
+func (MassEvictionScenario) Needs(params any) cluster.Capabilities {
+	p := params.(*MassEvictionParams)
+	needs := p.Fleet.Needs()
+	if p.How == HowStop || p.ReplacedAfter > 0 {
+		needs = append(needs, cluster.Processes)
+	}
+	return needs
+}
+
+func (MassEvictionScenario) Defaults() any {
+	return &MassEvictionParams{Fleet: DefaultFleet(8, 400), Evict: 6, How: HowKill}
+}
+
+func (MassEvictionScenario) Check(params any, _ map[string]string) error {
+	p := params.(*MassEvictionParams)
+	if p.Evict > p.Replicas {
+		return scenario.Refuse("evict", "%d of %d replicas: there are not so many", p.Evict, p.Replicas)
+	}
+	return p.Fleet.Check()
+}
+
+func (MassEvictionScenario) Expected(params any) time.Duration {
+	p := params.(*MassEvictionParams)
+	return p.ReplacedAfter.Std() + p.Fleet.Expected(p.Settled(p.events()))
+}
+
+// events are those of the model, after the stimulus.
+func (p *MassEvictionParams) events() []connmodel.Event {
+	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.Std() + Start}, p.Evict)
+	return append(connmodel.Leave(0, p.departure(), connmodel.First(p.Evict)...), connmodel.Ready(ready...)...)
+}
+
+func (p *MassEvictionParams) departure() connmodel.Departure {
+	switch p.How {
+	case HowKill:
+		return Departure(SIGKILL)
+	case HowStop:
+		return Departure(SIGSTOP)
+	}
+	return Departure(SIGTERM)
+}
+
+// Script evicts the oldest replicas and waits for others.
+func (MassEvictionScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*MassEvictionParams)
+	return p.Fleet.Script(ctx, st, Stimulus{
+		Step: StepEvict, Replicas: p.Replicas, Settled: p.Settled(p.events()),
+		Do: func(ctx context.Context, st *driver.Stage) error { return p.evict(ctx, st) },
+	})
+}
+
+func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Stage) error {
+	victims := st.ControlPlane.Replicas()
+	if len(victims) < p.Evict {
+		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.Evict)
+	}
+	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict], component.Eviction{By: p.by(st.On), ReplacedAfter: p.ReplacedAfter.Std()})
+	if errors.Is(err, context.Canceled) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// by is the way that fits what istiod runs as.
+func (p *MassEvictionParams) by(on cluster.Capabilities) string {
+	if on.Has(cluster.Kubelet) {
+		return map[string]string{HowKill: Force, HowTerminate: Delete, HowEvict: Eviction}[p.How]
+	}
+	return map[string]string{HowKill: SIGKILL, HowTerminate: SIGTERM, HowEvict: SIGTERM, HowStop: SIGSTOP}[p.How]
+}
+
+// Predict plays the model with nominal start times; its claims play it with the
+// recorded ones.
+func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*MassEvictionParams)
+	n, err := p.Nominal(p.events())
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	k := NewKey(p.Fleet, in)
+	typical, longest := n.OutageTexts()
+	out := k.Prediction(in.Guards, n)
+	out.Claims = k.Steady()
+	out.Claims = append(out.Claims,
+		k.Spread(StepEvict, n.SpreadText(), connmodel.RulePlateau, connmodel.RuleWave),
+		k.Reconnects(StepEvict, n.RateText(p.Lifetime().Shortest()), connmodel.RuleEcho, connmodel.RuleDeadTime),
+		k.Even(StepEvict, n.EvenText(), connmodel.RuleHardEnd),
+	)
+	out.Claims = append(out.Claims, k.Outages(typical, longest)...)
+	out.Claims = append(out.Claims, k.Back(n))
+	if p.How == HowEvict && in.On.Has(cluster.Kubelet) {
+		p.budget(&out)
+	}
+	out.Tables = append([]judge.Table{p.laws(), n.Table("the fleet after the eviction")}, p.incident()...)
+	return out, nil
+}
+
+// laws are the numbers of the closed forms, for people.
+func (p *MassEvictionParams) laws() judge.Table {
+	loss := connmodel.MassLoss{
+		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Back: p.Evict,
+		ReadyAfter: p.ReplacedAfter.Std() + Start, Lifetime: p.Lifetime(),
+	}
+	dead, _ := loss.DeadTime()
+	over, _ := loss.Over()
+	admitted := "nobody is left to ask"
+	if d, ok := loss.Admission(p.Limit()); ok {
+		admitted = Seconds(d)
+	}
+	rate, chance := EquilibriumRows(loss.Fleet(), "")
+	return Laws(
+		rate, chance,
+		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.Orphans(), p.Connections)},
+		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.Limit()), admitted},
+		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.Peak())},
+		[2]string{"replicas that carry the load then", fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.Fleet().Replicas, loss.Peak()), loss.Fleet().Replicas)},
+		[2]string{"nothing moves an orphan for", Seconds(dead)},
+		[2]string{"every orphan has moved after", Seconds(over)},
+		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.WaveRate())},
+	)
+}
+
+// Series of the Eviction API's answers.
+const (
+	seriesEvictions = "evictions"
+	seriesGranted   = "evictions.granted"
+	seriesRefused   = "evictions.refused"
+)
+
+// budget is what the chart's PodDisruptionBudget does about evictions of pods: next
+// to nothing.
+func (p *MassEvictionParams) budget(out *judge.Prediction) {
+	of := func(name, doc string, holds func(code int) bool) series.Definition {
+		return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.Call) (series.Value, bool) {
+			return series.Number(float64(c.Code)), holds(c.Code)
+		}}}
+	}
+	out.Definitions = append(out.Definitions,
+		of(seriesEvictions, "answers of the Eviction API", func(code int) bool { return code != 0 }),
+		of(seriesGranted, "evictions that were granted", func(code int) bool { return code == http.StatusCreated }),
+		of(seriesRefused, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
+	lets := min(p.Evict, max(0, p.Replicas-1))
+	if p.Replicas == 1 { // the chart has no budget for a single replica
+		lets = p.Evict
+	}
+	count := func(id, sentence, of string, n int) judge.Claim {
+		return judge.Claim{ID: id, Sentence: sentence,
+			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
+			Check: judge.Count{Of: of, Min: n, Max: n, Witness: seriesEvictions, Window: series.Window{From: StepEvict, To: StepEvict}}}
+	}
+	out.Claims = append(out.Claims,
+		count("granted", "the budget lets every replica go but one", seriesGranted, lets),
+		count("refused", "and refuses what is beyond that", seriesRefused, p.Evict-lets))
+}
+
+// incident is what was read in the production incident that the drill istiod-incident
+// plays, beside the model; nothing of other fleets.
+func (p *MassEvictionParams) incident() []judge.Table {
+	seen := connmodel.SeenIncident()
+	if p.Replicas != seen.Loss.Replicas || p.Connections != seen.Loss.Connections {
+		return nil
+	}
+	t := judge.Table{
+		Title: "what was read in the incident, with connections of 15 minutes, and what the model says for the same",
+		Head:  []string{"read", "seen", "model", "so it is", "because"},
+	}
+	for _, r := range seen.Remarks() {
+		t.Rows = append(t.Rows, []string{r.What, r.Seen, r.Model, string(r.Opinion), r.Why})
+	}
+	return []judge.Table{t}
+}
