@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// AbortParams are the scenario's parameters.
+type AbortParams struct {
 	canary.Params
 	AbortDelay    int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
 	StableMissing int    `json:"stableMissing" min:"0" max:"200" doc:"pods of v1 that are not ready when the abort comes; they become so afterwards"`
@@ -30,58 +30,58 @@ const (
 	RetryAfter  = "after"
 )
 
-// Scenario is canary-abort.
-type Scenario struct{ canary.Base }
+// AbortScenario is canary-abort.
+type AbortScenario struct{ canary.Base }
 
-func (Scenario) Name() string { return "canary-abort" }
+func (AbortScenario) Name() string { return "canary-abort" }
 
-func (Scenario) Summary() string {
+func (AbortScenario) Summary() string {
 	return "abort a canary update, with pods missing or not, and retry it: who carries the traffic meanwhile?"
 }
 
-func (Scenario) Defaults() any {
-	return &Params{Params: canary.DefaultParams(), AbortDelay: 5, Retry: RetryNone}
+func (AbortScenario) Defaults() any {
+	return &AbortParams{Params: canary.DefaultParams(), AbortDelay: 5, Retry: RetryNone}
 }
 
-// leastAtOnce: a retry comes a second or two after the abort, and must come inside the delay.
-const leastAtOnce = 10
+// minDelayForImmediateRetry: a retry comes a second or two after the abort, and must come inside the delay.
+const minDelayForImmediateRetry = 10
 
-// An abort is the titles of the legs of one: the command, v1 that becomes whole, and the delay.
-type abort struct{ command, whole, delay string }
+// An abortPhases is the titles of the legs of one: the command, v1 that becomes whole, and the delay.
+type abortPhases struct{ command, whole, delay string }
 
 var (
-	first  = abort{"abort", "v1 becomes ready again", "abort delay"}
-	second = abort{"abort again", "v1 becomes ready once more", "abort delay again"}
+	firstAbort  = abortPhases{"abort", "v1 becomes ready again", "abort delay"}
+	secondAbort = abortPhases{"abort again", "v1 becomes ready once more", "abort delay again"}
 )
 
 // Plan lets missing pods come back after each command, v1's first, and the abort's delay pass.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
 	c := p.paused(on)
-	c.Turn(first.command, rollouts.Do(rollouts.ActAbort))
+	c.Turn(firstAbort.command, rollouts.Do(rollouts.ActAbort))
 	if p.Retry == RetryAtOnce {
 		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
 	}
-	c.Heal(first.whole, runner.V1)
+	c.Heal(firstAbort.whole, runner.V1)
 	c.Heal("v2 becomes ready again", runner.V2)
-	c.Wait(first.delay)
+	c.Wait(firstAbort.delay)
 	if p.Retry == RetryAfter {
 		c.Turn("retry", rollouts.Do(rollouts.ActRetry))
 		c.Heal("v1 becomes ready after the retry", runner.V1)
 		c.Heal("v2 becomes ready once more", runner.V2)
 	}
 	if p.Again {
-		c.Turn(second.command, rollouts.Do(rollouts.ActAbort))
-		c.Heal(second.whole, runner.V1)
-		c.Wait(second.delay)
+		c.Turn(secondAbort.command, rollouts.Do(rollouts.ActAbort))
+		c.Heal(secondAbort.whole, runner.V1)
+		c.Wait(secondAbort.delay)
 	}
-	return p.Planned(c, ask)
+	return p.Planned(c, addAbortClaims)
 }
 
 // paused is the update when the abort comes. It refuses what leaves nothing to abort.
-func (p *Params) paused(on runner.Setting) *canary.Course {
+func (p *AbortParams) paused(on runner.Setting) *canary.Course {
 	c := canary.NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
-	c.RefuseIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < leastAtOnce, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, leastAtOnce)
+	c.RefuseIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
 	c.RefuseIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
 	c.Update()
 	c.RefuseIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end", p.Steps)
@@ -97,15 +97,15 @@ func (p *Params) paused(on runner.Setting) *canary.Course {
 	return c
 }
 
-// late is how much later than its deadline a canary may go: the retry limiter.
-const late = 10 * time.Second
+// maxScaleDownLag is how much later than its deadline a canary may go: the retry limiter.
+const maxScaleDownLag = 10 * time.Second
 
-// ask: whether the abort lasts, who is told, and how long the canary is kept, from when it gets
+// addAbortClaims: whether the abort lasts, who is told, and how long the canary is kept, from when it gets
 // nothing and v1 is whole. The deadline is an annotation in whole seconds, so it may come a
 // second early.
-func ask(p *runner.Plan, out *judge.Prediction) {
+func addAbortClaims(p *runner.Plan, out *judge.Prediction) {
 	out.Claims = append(out.Claims, p.Aborts("abort-status"), p.Told("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
-	for _, a := range []abort{first, second} {
+	for _, a := range []abortPhases{firstAbort, secondAbort} {
 		leg, ok := p.Leg(a.delay)
 		if !ok || leg.Start.Size[runner.V2] == 0 || leg.Final().Size[runner.V2] > 0 {
 			continue
@@ -113,7 +113,7 @@ func ask(p *runner.Plan, out *judge.Prediction) {
 		wait := time.Duration(leg.Move().Count) * time.Second
 		kept := judge.Within{
 			From: runner.Is(runner.Weight, judge.Equal, 0), To: runner.Is(runner.Size(runner.V2), judge.Equal, 0),
-			Min: wait - time.Second, Max: wait + late, Window: series.Window{From: a.command, To: a.delay},
+			Min: wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{From: a.command, To: a.delay},
 		}
 		if _, ok := p.Leg(a.whole); ok {
 			kept.From, kept.Window.From = runner.Is(runner.Available(runner.V1), judge.GreaterEqual, p.Spec.Replicas), a.whole

@@ -14,34 +14,34 @@ import (
 // stepLoad is the step in which the load changes and the autoscaler answers.
 const stepLoad = "the load changes"
 
-// newest are the rules of all courses.
-var newest, _ = hpa.RulesFor("newest")
+// newestHPARules are the rules of all courses.
+var newestHPARules, _ = hpa.RulesFor("newest")
 
 // autoscaler is that of the parameters when it first looks.
-func (p *Params) autoscaler() hpa.Autoscaler {
-	return newest.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+func (p *AutoscaledParams) autoscaler() hpa.Autoscaler {
+	return newestHPARules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 }
 
-// A course is one in which an autoscaler has its say: whenever the Rollout is at rest it
+// A hpaTimeline is one in which an autoscaler has its say: whenever the Rollout is at rest it
 // looks, and what it changes is a leg of its own.
-type course struct {
+type hpaTimeline struct {
 	*canary.Course
 	autoscaler hpa.Autoscaler
 	load       hpa.External
 }
 
-func (p *Params) play(rules rollouts.Rules) *course {
-	c := &course{Course: canary.NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas), load: autoscaling.External(p.Load)}
+func (p *AutoscaledParams) play(rules rollouts.Rules) *hpaTimeline {
+	c := &hpaTimeline{Course: canary.NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas), load: autoscaling.External(p.Load)}
 	c.turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
-	if p.When != WhenScaling {
+	if p.When != LoadWhileScaling {
 		c.grow(canary.LegGrow, runner.V2)
 	}
-	if p.When == WhenFinishing {
+	if p.When == LoadWhileFinishing {
 		c.promote(c.pauses)
 	}
 	c.change(autoscaling.External(p.NewLoad))
 	c.grow("v2 becomes ready under the new load", runner.V2)
-	if p.When == WhenPaused {
+	if p.When == LoadWhilePaused {
 		c.past()
 		c.grow("v2 becomes ready after the pause", runner.V2)
 	}
@@ -53,13 +53,13 @@ func (p *Params) play(rules rollouts.Rules) *course {
 }
 
 // turn makes a move, and lets the autoscaler look once it is over.
-func (c *course) turn(name string, mv rollouts.Move) {
+func (c *hpaTimeline) turn(name string, mv rollouts.Move) {
 	c.Turn(name, mv)
 	c.look()
 }
 
 // grow lets the pods of a version become ready, if any is missing.
-func (c *course) grow(name, version string) {
+func (c *hpaTimeline) grow(name, version string) {
 	if c.Machine.Missing(version) {
 		c.growTo(name, version, 0)
 	}
@@ -67,7 +67,7 @@ func (c *course) grow(name, version string) {
 
 // share lets pods of v1 become ready until one is missing of those that the rest of the
 // traffic needs (rollout/trafficrouting.go:138, v1.8.2), and then that one.
-func (c *course) share() {
+func (c *hpaTimeline) share() {
 	rules := c.Machine.Rules()
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
 	needs := rules.StableNeeds(at.Spec, at.CurrentSetWeight())
@@ -80,7 +80,7 @@ func (c *course) share() {
 
 // growTo lets pods become ready up to a number, 0 for all. That takes longer than the
 // autoscaler waits, so it must want nothing meanwhile.
-func (c *course) growTo(name, version string, most int) {
+func (c *hpaTimeline) growTo(name, version string, most int) {
 	before := len(c.Play().Rows)
 	c.Ramp(name, version, most)
 	for _, r := range c.Play().Rows[before:] {
@@ -91,7 +91,7 @@ func (c *course) growTo(name, version string, most int) {
 }
 
 // look is what the autoscaler makes of the Rollout at rest.
-func (c *course) look() {
+func (c *hpaTimeline) look() {
 	for {
 		before := c.autoscaler.Current
 		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Play().Final().Pods())
@@ -103,7 +103,7 @@ func (c *course) look() {
 }
 
 // change is another load and the first answer to it.
-func (c *course) change(load hpa.External) {
+func (c *hpaTimeline) change(load hpa.External) {
 	c.load = load
 	c.autoscaler = c.autoscaler.SyncExternal(load, c.Play().Final().Pods())
 	c.scale(stepLoad)
@@ -111,18 +111,18 @@ func (c *course) change(load hpa.External) {
 }
 
 // scale writes the size of the autoscaler into the Rollout.
-func (c *course) scale(name string) { c.Turn(name, rollouts.Scale(c.autoscaler.Current)) }
+func (c *hpaTimeline) scale(name string) { c.Turn(name, rollouts.Scale(c.autoscaler.Current)) }
 
 // promote promotes pauses as long as the Rollout is in one, and lets v2 become ready
 // after each of which more says so.
-func (c *course) promote(more func() bool) {
+func (c *hpaTimeline) promote(more func() bool) {
 	for c.past() && more() {
 		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), runner.V2)
 	}
 }
 
 // past promotes a Rollout past its pause, if it is in one.
-func (c *course) past() bool {
+func (c *hpaTimeline) past() bool {
 	s := c.Machine.Status()
 	if !s.Paused {
 		return false
@@ -132,12 +132,12 @@ func (c *course) past() bool {
 }
 
 // pauses says whether any are left.
-func (c *course) pauses() bool {
+func (c *hpaTimeline) pauses() bool {
 	steps := c.Machine.Spec().Steps
 	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.Step) bool { return s.Pause != nil })
 }
 
-// commanded says whether a move is something that is done to the Rollout under the autoscaler.
-func commanded(stop rollouts.Stop) bool {
+// isUserCommand says whether a move is something that is done to the Rollout under the autoscaler.
+func isUserCommand(stop rollouts.Stop) bool {
 	return stop.Title == canary.LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
 }

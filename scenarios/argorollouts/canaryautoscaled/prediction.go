@@ -13,61 +13,61 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// stub is a caveat of every report.
-const stub = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
+// stubMetricsNote is a caveat of every report.
+const stubMetricsNote = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
 
 // Series beside those of the Rollout and of the autoscaler.
 const (
-	Average = "average" // load of a pod as the autoscaler computed it
-	Excess  = "excess"  // replicas above those that the greater load needs
+	AverageLoad    = "average" // load of a pod as the autoscaler computed it
+	ExcessReplicas = "excess"  // replicas above those that the greater load needs
 )
 
 const excessSentence = "replicas above those that the greater of both loads needs; by default none"
 
 // Guards are those of a canary, and one of the autoscaler.
-func (s Scenario) Guards() map[string]string {
+func (s AutoscaledScenario) Guards() map[string]string {
 	out := s.Base.Guards()
-	out[Excess] = excessSentence
+	out[ExcessReplicas] = excessSentence
 	return out
 }
 
 // ask adds what the autoscaler does to what the Rollout does.
-func (p *Params) ask(plan *runner.Plan, on runner.Setting, out *judge.Prediction) {
+func (p *AutoscaledParams) ask(plan *runner.Plan, on runner.Setting, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(on.Versions))
 	k := autoscaling.Key{Rules: rules}
 	out.Model += ", autoscaler " + rules.Tag()
-	out.Notes = append(out.Notes, stub)
+	out.Notes = append(out.Notes, stubMetricsNote)
 	out.Definitions = append(out.Definitions, p.definitions()...)
 	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", runner.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
-	out.Claims = slices.Concat(out.Claims, early(plan), claims(plan, k))
+	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
 	// Pods of two versions beside each other are taken for a size.
 	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.needed()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: Excess, Sentence: excessSentence, Basis: k.Basis(hpa.RuleStatusSize), Series: Excess, Limit: on.Guards[Excess], Expected: &worst, Window: plan.Drilled(),
+		ID: ExcessReplicas, Sentence: excessSentence, Basis: k.Basis(hpa.RuleStatusSize), Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.Drilled(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.Wanted, Label: "spec.replicas"}, {Series: autoscaling.Desired, Label: "wanted by the autoscaler"},
 	}}}, out.Chart.Panels...)
 }
 
-func (p *Params) definitions() []series.Definition {
+func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.Definitions(autoscaling.Counted),
-		autoscaling.Of(Average, "load of a pod as the autoscaler computed it", autoscaling.Reading(autoscaling.Carried)),
-		series.Definition{Name: Excess, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
+		autoscaling.Of(AverageLoad, "load of a pod as the autoscaler computed it", autoscaling.Reading(autoscaling.Carried)),
+		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those that the greater load needs", Derive: &series.Derived{
 			Inputs: []string{runner.Wanted}, Value: func(in []float64) float64 { return max(0, in[0]-float64(p.needed())) },
 		}},
 	)
 }
 
 // needed is how many replicas the greater load needs.
-func (p *Params) needed() int {
+func (p *AutoscaledParams) needed() int {
 	load := (max(p.Load, p.NewLoad) + 99) / 100
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
-// early is the greatest weight after the load has changed and before v1 has the pods that
+// earlyWeightClaims is the greatest weight after the load has changed and before v1 has the pods that
 // it gets for that, if it lacks any.
-func early(p *runner.Plan) []judge.Claim {
+func earlyWeightClaims(p *runner.Plan) []judge.Claim {
 	legs := p.Legs()
 	legs = legs[slices.IndexFunc(legs, func(l rollouts.Leg) bool { return l.Title == stepLoad }):]
 	size := legs[0].Final().Size[runner.V1]
@@ -85,12 +85,12 @@ func early(p *runner.Plan) []judge.Claim {
 		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
 }
 
-// claims are those about the autoscaler.
-func claims(p *runner.Plan, k autoscaling.Key) []judge.Claim {
+// hpaClaims are those about the autoscaler.
+func hpaClaims(p *runner.Plan, k autoscaling.Key) []judge.Claim {
 	desired, looks := p.In(p.Trace, p.Drilled(), runner.Wanted), autoscaling.Syncs(p.Quiet)
 	desired.Of = autoscaling.Desired
 	for _, stop := range p.Stops {
-		if commanded(stop) {
+		if isUserCommand(stop) {
 			looks++
 		}
 	}

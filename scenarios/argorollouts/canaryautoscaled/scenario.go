@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// AutoscaledParams are the scenario's parameters.
+type AutoscaledParams struct {
 	canary.Params
 	MinReplicas int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
 	MaxReplicas int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
@@ -27,30 +27,30 @@ type Params struct {
 
 // Values of Params.When.
 const (
-	WhenScaling   = "scaling"
-	WhenPaused    = "paused"
-	WhenFinishing = "finishing"
+	LoadWhileScaling   = "scaling"
+	LoadWhilePaused    = "paused"
+	LoadWhileFinishing = "finishing"
 )
 
-// Scenario is canary-autoscaled.
-type Scenario struct{ canary.Base }
+// AutoscaledScenario is canary-autoscaled.
+type AutoscaledScenario struct{ canary.Base }
 
-func (Scenario) Name() string { return "canary-autoscaled" }
+func (AutoscaledScenario) Name() string { return "canary-autoscaled" }
 
-func (Scenario) Summary() string {
+func (AutoscaledScenario) Summary() string {
 	return "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?"
 }
 
 // Defaults is a load of which each pod carries 95 %, before and after.
-func (Scenario) Defaults() any {
-	p := &Params{Params: canary.DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: WhenPaused}
+func (AutoscaledScenario) Defaults() any {
+	p := &AutoscaledParams{Params: canary.DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(30), rolloutspec.Forever()}
 	return p
 }
 
 // Adapt fits what the pods carry to the replicas of a manifest: 95 % each, and then more
 // than half as much again. Its timed pauses are promoted.
-func (p *Params) Adapt(given func(param string) bool) (notes []string) {
+func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
 		p.Steps, notes = p.Steps.Endless()
 	}
@@ -67,18 +67,18 @@ func (p *Params) Adapt(given func(param string) bool) (notes []string) {
 }
 
 // Plan refuses courses of which nobody can tell when the autoscaler looks.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *AutoscaledParams) Plan(on runner.Setting) *runner.Plan {
 	c := p.play(on.Rules)
 	c.RefuseIf(c.Machine.Status().Stable != runner.V2 || c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
 	plan := p.Planned(c.Course, func(plan *runner.Plan, out *judge.Prediction) { p.ask(plan, on, out) })
-	if d := expected(plan); d > hpa.Stabilization-time.Minute && plan.Refused == nil {
+	if d := estimateHPADuration(plan); d > hpa.Stabilization-time.Minute && plan.Refused == nil {
 		plan.Refused = scenario.Refuse("ramp", "the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed", d.Round(time.Second), hpa.Stabilization)
 	}
 	return plan
 }
 
 // Check also refuses a size at which the autoscaler does not rest.
-func (p *Params) Check(on runner.Setting) error {
+func (p *AutoscaledParams) Check(on runner.Setting) error {
 	if _, timed := p.Steps.Endless(); timed != nil {
 		return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
 	}
@@ -97,21 +97,21 @@ func (p *Params) Check(on runner.Setting) error {
 	return p.Params.Check(on)
 }
 
-// setUp is how long the autoscaler takes to learn of Rollouts and to come to rest. In runs
+// hpaSetupTime is how long the autoscaler takes to learn of Rollouts and to come to rest. In runs
 // it was 20 s.
-const setUp = 20 * time.Second
+const hpaSetupTime = 20 * time.Second
 
-func (Scenario) Expected(params any) time.Duration {
-	return expected(params.(*Params).Plan(runner.SettingOf(scenario.Input{})))
+func (AutoscaledScenario) Expected(params any) time.Duration {
+	return estimateHPADuration(params.(*AutoscaledParams).Plan(runner.SettingOf(scenario.Input{})))
 }
 
-// expected is the time of the plan, with half a period before each command and a whole one
+// estimateHPADuration is the time of the plan, with half a period before each command and a whole one
 // for each answer of the autoscaler.
-func expected(plan *runner.Plan) time.Duration {
-	d := plan.Expected() + setUp
+func estimateHPADuration(plan *runner.Plan) time.Duration {
+	d := plan.Expected() + hpaSetupTime
 	for _, stop := range plan.Stops {
 		switch {
-		case commanded(stop):
+		case isUserCommand(stop):
 			d += autoscaling.SyncPeriod / 2
 		case stop.Move.Act == rollouts.ActReplicas:
 			d += autoscaling.SyncPeriod

@@ -12,26 +12,26 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// lookLimit is how long a sync is waited for.
-const lookLimit = 4 * autoscaling.SyncPeriod
+// hpaSyncTimeout is how long a sync is waited for.
+const hpaSyncTimeout = 4 * autoscaling.SyncPeriod
 
-// script is a run under way.
-type script struct {
-	*Params
+// hpaScript is a run under way.
+type hpaScript struct {
+	*AutoscaledParams
 	*runner.Script
 	readings autoscaling.Readings
 }
 
 // Script brings v1 up under an autoscaler and plays the course.
-func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
-	s := &script{Params: params.(*Params), Script: runner.NewScript(params, st), readings: autoscaling.Readings{Stage: st}}
+func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	s := &hpaScript{AutoscaledParams: params.(*AutoscaledParams), Script: runner.NewScript(params, st), readings: autoscaling.Readings{Stage: st}}
 	s.Instead = s.make
 	return s.readings.During(ctx, s.Load, func(ctx context.Context) error { return s.Run(ctx, runner.Step{Name: "autoscale", Do: s.autoscale}) })
 }
 
 // make leaves scaling to the autoscaler. Each command comes right after a look of it, so that
 // it does not look again while ReplicaSets change.
-func (s *script) make(ctx context.Context, stop rollouts.Stop) error {
+func (s *hpaScript) make(ctx context.Context, stop rollouts.Stop) error {
 	switch scales := stop.Move.Act == rollouts.ActReplicas; {
 	case scales && stop.Title == stepLoad:
 		leg, _ := s.Leg(stepLoad)
@@ -41,7 +41,7 @@ func (s *script) make(ctx context.Context, stop rollouts.Stop) error {
 		return cmp.Or(s.look(ctx), s.look(ctx)) // it is to leave the size alone, and has two looks to do otherwise
 	case scales:
 		return nil
-	case commanded(stop):
+	case isUserCommand(stop):
 		if err := s.look(ctx); err != nil {
 			return fmt.Errorf("before it: %v", err)
 		}
@@ -50,17 +50,17 @@ func (s *script) make(ctx context.Context, stop rollouts.Stop) error {
 }
 
 // look waits until the autoscaler has looked once more.
-func (s *script) look(ctx context.Context) error {
+func (s *hpaScript) look(ctx context.Context) error {
 	var before series.Value
 	s.Each(autoscaling.Autoscalers, func(v *series.View) { before, _ = autoscaling.Reading(autoscaling.Counted)(v) })
-	return s.Stage.Until(ctx, "a look of the autoscaler", autoscaling.Autoscalers, lookLimit, func(v *series.View) bool {
+	return s.Stage.Until(ctx, "a look of the autoscaler", autoscaling.Autoscalers, hpaSyncTimeout, func(v *series.View) bool {
 		now, ok := autoscaling.Reading(autoscaling.Counted)(v)
 		return ok && now != before
 	})
 }
 
 // autoscale makes the autoscaler and waits until it rests at the replicas that are there.
-func (s *script) autoscale(ctx context.Context) error {
+func (s *hpaScript) autoscale(ctx context.Context) error {
 	hpa, err := autoscaling.Autoscaler("rollback/autoscaler.yaml", s.Stage.Namespace, s.MinReplicas, s.MaxReplicas)
 	if err != nil {
 		return err

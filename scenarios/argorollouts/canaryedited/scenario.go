@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// EditParams are the scenario's parameters.
+type EditParams struct {
 	runner.Canary
 	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
 	NewSteps    rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
@@ -23,53 +23,53 @@ type Params struct {
 
 // Values of Params.Edit.
 const (
-	Steps    = "steps"
-	Replicas = "replicas"
+	EditSteps    = "steps"
+	EditReplicas = "replicas"
 )
 
-// Scenario is canary-steps-edited.
-type Scenario struct{ runner.Base }
+// EditScenario is canary-steps-edited.
+type EditScenario struct{ runner.Base }
 
-func (Scenario) Name() string { return "canary-steps-edited" }
+func (EditScenario) Name() string { return "canary-steps-edited" }
 
-func (Scenario) Summary() string {
+func (EditScenario) Summary() string {
 	return "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?"
 }
 
-func (Scenario) Defaults() any {
-	return &Params{
-		Canary: runner.DefaultCanary(), Edit: Steps, NewReplicas: 6,
+func (EditScenario) Defaults() any {
+	return &EditParams{
+		Canary: runner.DefaultCanary(), Edit: EditSteps, NewReplicas: 6,
 		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(100)},
 		Quiet:    scenario.Duration(10 * time.Second),
 	}
 }
 
 // Check refuses edits that change nothing or that the model does not know.
-func (p *Params) Check(on runner.Setting) error {
+func (p *EditParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
 	switch {
-	case p.Edit == Steps && p.NewSteps.String() == p.Steps.String():
+	case p.Edit == EditSteps && p.NewSteps.String() == p.Steps.String():
 		return scenario.Refuse("newSteps", "are the same as steps")
-	case p.Edit == Replicas && p.NewReplicas == p.Replicas:
+	case p.Edit == EditReplicas && p.NewReplicas == p.Replicas:
 		return scenario.Refuse("newReplicas", "are as many as replicas")
-	case p.Edit == Replicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
+	case p.Edit == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.Refuse("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
-	case p.Edit == Replicas && p.DynamicStableScale:
-		return scenario.Refuse("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", Replicas)
-	case p.ScaleBack && p.Edit != Replicas:
-		return scenario.Refuse("scaleBack", "goes with edit: %s only", Replicas)
-	case p.Edit == Steps && len(p.NewSteps) > 0:
+	case p.Edit == EditReplicas && p.DynamicStableScale:
+		return scenario.Refuse("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once", EditReplicas)
+	case p.ScaleBack && p.Edit != EditReplicas:
+		return scenario.Refuse("scaleBack", "goes with edit: %s only", EditReplicas)
+	case p.Edit == EditSteps && len(p.NewSteps) > 0:
 		return runner.CheckSteps("newSteps", p.NewSteps)
 	}
 	return nil
 }
 
 // Plan is the moves of the edit.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *EditParams) Plan(on runner.Setting) *runner.Plan {
 	edit, steps, back := p.scaled(p.NewReplicas), p.Steps, runner.List{}
-	if p.Edit == Steps {
+	if p.Edit == EditSteps {
 		edit, steps = runner.List{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
 	} else if p.ScaleBack {
 		back = p.scaled(p.Replicas)
@@ -78,6 +78,6 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 }
 
 // scaled changes spec.replicas and then lets as many pods of both versions be ready.
-func (p *Params) scaled(replicas int) runner.List {
+func (p *EditParams) scaled(replicas int) runner.List {
 	return runner.List{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
 }

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// ProgressParams are the scenario's parameters.
+type ProgressParams struct {
 	canary.Params
 	Deadline      int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
 	DeadlineAbort bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
@@ -30,27 +30,27 @@ const (
 	ThresholdPercent = "percent"
 )
 
-// abortDelay is abortScaleDownDelaySeconds of the Rollout.
-const abortDelay = 5
+// progressAbortDelay is abortScaleDownDelaySeconds of the Rollout.
+const progressAbortDelay = 5
 
-// Scenario is canary-progress.
-type Scenario struct{ canary.Base }
+// ProgressScenario is canary-progress.
+type ProgressScenario struct{ canary.Base }
 
-func (Scenario) Name() string { return "canary-progress" }
+func (ProgressScenario) Name() string { return "canary-progress" }
 
-func (Scenario) Summary() string {
+func (ProgressScenario) Summary() string {
 	return "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline"
 }
 
-func (Scenario) Defaults() any {
-	return &Params{Params: canary.DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
+func (ProgressScenario) Defaults() any {
+	return &ProgressParams{Params: canary.DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
 }
 
-const legDeadline = "progress deadline"
+const phaseDeadline = "progress deadline"
 
 // Plan refuses a number of ready pods that the update never has.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
-	spec := p.Model(abortDelay)
+func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
+	spec := p.Model(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.Deadline, p.DeadlineAbort
 	if p.Threshold != ThresholdNone {
 		spec.Threshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.Threshold), Value: p.Enough}
@@ -67,7 +67,7 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 		c.Turn("promote past the pause", rollouts.Do(rollouts.ActPromote))
 	}
 	if seconds, ok := c.Machine.NextTimeout(); ok {
-		c.Turn(legDeadline, rollouts.Elapse(seconds))
+		c.Turn(phaseDeadline, rollouts.Elapse(seconds))
 	}
 	if c.Machine.Status().Abort {
 		c.Wait("abort delay")
@@ -75,19 +75,19 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 		c.Ramp("the others become ready", runner.V2, 0)
 	}
 	return p.Planned(c, func(p *runner.Plan, out *judge.Prediction) {
-		out.Claims = append(out.Claims, p.Told("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadline(p))
+		out.Claims = append(out.Claims, p.Told("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC), deadlineClaim(p))
 	})
 }
 
-// late is how much later than the deadline the controller may look: it asks to be woken a
+// maxDeadlineLag is how much later than the deadline the controller may look: it asks to be woken a
 // second after it, and the retry limiter may add to that.
-const late = 10 * time.Second
+const maxDeadlineLag = 10 * time.Second
 
-// deadline claims when it is seen, or that it never is.
-func deadline(p *runner.Plan) judge.Claim {
+// deadlineClaim claims when it is seen, or that it never is.
+func deadlineClaim(p *runner.Plan) judge.Claim {
 	rules := []rollouts.Rule{rollouts.RuleTimedOut, rollouts.RuleProgressing, rollouts.RulePhase}
 	degraded := judge.Cond{Series: runner.Phase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}
-	leg, ok := p.Leg(legDeadline)
+	leg, ok := p.Leg(phaseDeadline)
 	if !ok || leg.Final().Phase != rollouts.PhaseDegraded {
 		degraded.Op = judge.NotEqual
 		return p.Claim("never-degraded", "the phase is never Degraded", judge.Always{Cond: degraded, Window: p.Drilled()}, rules...)
@@ -95,6 +95,6 @@ func deadline(p *runner.Plan) judge.Claim {
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
 	return p.Claim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
 		From: runner.Is(runner.Available(runner.V2), judge.GreaterEqual, leg.Start.Available[runner.V2]), To: degraded,
-		Min: wait - time.Second, Max: wait + late, Window: series.Window{From: canary.LegUpdate, To: legDeadline},
+		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: canary.LegUpdate, To: phaseDeadline},
 	}, rules...)
 }

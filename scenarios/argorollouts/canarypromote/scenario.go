@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// PromoteParams are the scenario's parameters.
+type PromoteParams struct {
 	canary.Params
 	Command    string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
 	When       string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"when: in the first pause without end, after it while the next step has one of its new pods, before v2 has any ready pod, or in an aborted update"`
@@ -20,62 +20,62 @@ type Params struct {
 
 // Values of Params.When.
 const (
-	WhenPaused  = "paused"
-	WhenScaling = "scaling"
-	WhenNoPods  = "no-pods"
-	WhenAborted = "aborted"
+	PromoteWhilePaused  = "paused"
+	PromoteWhileScaling = "scaling"
+	PromoteWithoutPods  = "no-pods"
+	PromoteWhileAborted = "aborted"
 )
 
-// commands are the acts that Params.Command stands for.
-var commands = map[string]rollouts.Act{
+// promoteCommands are the acts that Params.Command stands for.
+var promoteCommands = map[string]rollouts.Act{
 	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll,
 }
 
-// Scenario is canary-promote.
-type Scenario struct{ canary.Base }
+// PromoteScenario is canary-promote.
+type PromoteScenario struct{ canary.Base }
 
-func (Scenario) Name() string { return "canary-promote" }
+func (PromoteScenario) Name() string { return "canary-promote" }
 
-func (Scenario) Summary() string {
+func (PromoteScenario) Summary() string {
 	return "promote a canary update, paused or not: does the traffic wait for the pods?"
 }
 
-func (Scenario) Defaults() any {
-	p := &Params{Params: canary.DefaultParams(), Command: "promote", When: WhenPaused, AbortDelay: 5}
+func (PromoteScenario) Defaults() any {
+	p := &PromoteParams{Params: canary.DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(60), rolloutspec.Forever()}
 	return p
 }
 
 // Plan refuses steps in which the moment of the command does not come.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *PromoteParams) Plan(on runner.Setting) *runner.Plan {
 	c := canary.NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
 	c.RefuseIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
 	c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
-	if p.When != WhenNoPods {
+	if p.When != PromoteWithoutPods {
 		c.Ramp(canary.LegGrow, runner.V2, 0)
 		c.RefuseIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
 	}
 	switch p.When {
-	case WhenScaling:
+	case PromoteWhileScaling:
 		c.Turn("promote past the pause", rollouts.Do(rollouts.ActPromote))
 		rs := c.Set(runner.V2)
 		c.RefuseIf(rs.Size < rs.Available+2, "when", "scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d", p.Steps, p.Replicas, rs.Size-rs.Available)
 		c.Turn("one more pod of v2 becomes ready", rollouts.Ready(runner.V2, rs.Available+1))
-	case WhenAborted:
+	case PromoteWhileAborted:
 		c.Turn("abort", rollouts.Do(rollouts.ActAbort))
 	}
-	c.Turn("the command", rollouts.Do(commands[p.Command]))
+	c.Turn("the command", rollouts.Do(promoteCommands[p.Command]))
 	c.Heal("v1 becomes ready after the command", runner.V1)
 	if c.Machine.Status().Abort {
 		c.Wait("abort delay")
 	} else {
 		c.Ramp("v2 becomes ready after the command", runner.V2, 0)
 	}
-	return p.Planned(c, ask)
+	return p.Planned(c, addPromoteClaims)
 }
 
-func ask(p *runner.Plan, out *judge.Prediction) {
+func addPromoteClaims(p *runner.Plan, out *judge.Prediction) {
 	if !p.Basic() {
 		out.Claims = append(out.Claims, p.Claim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
 			p.Exposure(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))

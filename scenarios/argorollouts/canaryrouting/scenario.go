@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// RoutingParams are the scenario's parameters.
+type RoutingParams struct {
 	runner.Canary
 	Routes          string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
 	VirtualServices int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
@@ -24,41 +24,41 @@ type Params struct {
 
 // Values of Params.Course.
 const (
-	Promoted   = "promoted"
-	Third      = "third"
-	Edited     = "edited"
-	CanaryLost = "canary-lost"
-	Degraded   = "degraded"
+	RoutingPromoted       = "promoted"
+	RoutingThirdVersion   = "third"
+	RoutingWeightEdited   = "edited"
+	RoutingCanaryLost     = "canary-lost"
+	RoutingStableDegraded = "degraded"
 )
 
 // Values of Params.Header.
 const (
-	None    = "none"
-	First   = "first"
-	Scaled  = "scaled"
-	Removed = "removed"
+	HeaderRouteNone    = "none"
+	HeaderRouteFirst   = "first"
+	HeaderRouteScaled  = "scaled"
+	HeaderRouteRemoved = "removed"
 )
 
-// Omitted is a value of Params.Routes.
-const Omitted = "omitted"
+// RoutesOmitted is a value of Params.Routes.
+const RoutesOmitted = "omitted"
 
-// Scenario is canary-routing.
-type Scenario struct{ runner.Base }
+// RoutingScenario is canary-routing.
+type RoutingScenario struct{ runner.Base }
 
-func (Scenario) Name() string { return "canary-routing" }
+func (RoutingScenario) Name() string { return "canary-routing" }
 
-func (Scenario) Summary() string {
+func (RoutingScenario) Summary() string {
 	return "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?"
 }
 
-func (Scenario) Defaults() any {
+func (RoutingScenario) Defaults() any {
 	c := runner.DefaultCanary()
 	c.Replicas = 4
-	return &Params{Canary: c, Routes: "listed", VirtualServices: 1, Header: None, Course: Promoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
+	return &RoutingParams{Canary: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone, Course: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check refuses what the script's objects do not show, and edits that change nothing.
-func (p *Params) Check(on runner.Setting) error {
+func (p *RoutingParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
@@ -67,12 +67,12 @@ func (p *Params) Check(on runner.Setting) error {
 		return scenario.Refuse("routing", "this scenario knows %s only", rollouts.RoutingServices)
 	case p.DynamicStableScale:
 		return scenario.Refuse("dynamicStableScale", "this scenario is about routes")
-	case p.Routes == Omitted && p.VirtualServices > 1:
+	case p.Routes == RoutesOmitted && p.VirtualServices > 1:
 		return scenario.Refuse("virtualServices", "go with routes: listed only")
-	case p.Course == Edited && p.Header != None:
-		return scenario.Refuse("header", "goes with other courses than %s", Edited)
-	case p.Course == Edited && (p.Routes == Omitted || p.Weight == *p.Steps[0].SetWeight):
-		return scenario.Refuse("weight", "course %s needs a listed route and another weight than the first step's", Edited)
+	case p.Course == RoutingWeightEdited && p.Header != HeaderRouteNone:
+		return scenario.Refuse("header", "goes with other courses than %s", RoutingWeightEdited)
+	case p.Course == RoutingWeightEdited && (p.Routes == RoutesOmitted || p.Weight == *p.Steps[0].SetWeight):
+		return scenario.Refuse("weight", "course %s needs a listed route and another weight than the first step's", RoutingWeightEdited)
 	}
 	return nil
 }
@@ -80,15 +80,15 @@ func (p *Params) Check(on runner.Setting) error {
 // steps are those of the Rollout, with a promotion for each of their pauses. A setCanaryScale
 // holds until the next, so one for the first weight follows that of one pod, and then one that
 // lets it go.
-func (p *Params) steps() ([]rollouts.Step, runner.List) {
+func (p *RoutingParams) steps() ([]rollouts.Step, runner.List) {
 	given, promotions, header := p.Steps.Model(), runner.Promotions(p.Steps), rollouts.Step{Header: rollouts.HeaderSet}
 	before := []rollouts.Step{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
 	switch p.Header {
-	case None:
+	case HeaderRouteNone:
 		return given, promotions
-	case First:
+	case HeaderRouteFirst:
 		return slices.Insert(given, 0, header), promotions
-	case Removed:
+	case HeaderRouteRemoved:
 		before = append(before, rollouts.Step{Header: rollouts.HeaderRemoved})
 	}
 	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
@@ -96,21 +96,21 @@ func (p *Params) steps() ([]rollouts.Step, runner.List) {
 }
 
 // Plan is the moves of the course.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *RoutingParams) Plan(on runner.Setting) *runner.Plan {
 	var drill, promotions runner.List
 	spec := p.Spec()
 	spec.Steps, promotions = p.steps()
-	spec.RoutesOmitted, spec.SecondService = p.Routes == Omitted, p.VirtualServices > 1
+	spec.RoutesOmitted, spec.SecondService = p.Routes == RoutesOmitted, p.VirtualServices > 1
 	switch p.Course {
-	case Promoted:
+	case RoutingPromoted:
 		drill = p.toPause(runner.V2)
-	case Third:
+	case RoutingThirdVersion:
 		drill = slices.Concat(p.toPause(runner.V2), p.toPause(runner.V3))
-	case Edited:
+	case RoutingWeightEdited:
 		drill = append(p.toPause(runner.V2), rollouts.Move{Act: rollouts.ActWeight, Count: p.Weight})
-	case CanaryLost:
+	case RoutingCanaryLost:
 		drill = append(p.toPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
-	case Degraded:
+	case RoutingStableDegraded:
 		drill = slices.Concat(runner.List{rollouts.Ready(runner.V1, p.Replicas-1)}, p.toPause(runner.V2), runner.List{rollouts.Ready(runner.V1, p.Replicas)})
 	}
 	return runner.Listed(on, spec, p.Quiet, nil, drill, promotions, p.Gone())
@@ -118,9 +118,9 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 
 // toPause deploys a version, lets its first pods become ready one by one, and those that
 // come later as they come.
-func (p *Params) toPause(version string) runner.List {
+func (p *RoutingParams) toPause(version string) runner.List {
 	first := p.First(p.Steps)
-	if p.Header == Scaled || p.Header == Removed {
+	if p.Header == HeaderRouteScaled || p.Header == HeaderRouteRemoved {
 		first = 1
 	}
 	out := append(runner.List{rollouts.Deploy(version)}, runner.OneByOne(version, 0, first)...)

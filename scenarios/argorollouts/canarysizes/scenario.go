@@ -12,31 +12,31 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// SizesParams are the scenario's parameters.
+type SizesParams struct {
 	canary.Params
 	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"pods above the replicas that the basic canary may have; -1 leaves it unset, that is 25 %"`
 	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
 }
 
-// Scenario is canary-sizes.
-type Scenario struct{ canary.Base }
+// SizesScenario is canary-sizes.
+type SizesScenario struct{ canary.Base }
 
-func (Scenario) Name() string { return "canary-sizes" }
+func (SizesScenario) Name() string { return "canary-sizes" }
 
-func (Scenario) Summary() string {
+func (SizesScenario) Summary() string {
 	return "how many pods each version has at each step of a canary update, with and without traffic routing"
 }
 
-func (Scenario) Defaults() any {
-	p := &Params{Params: canary.DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
+func (SizesScenario) Defaults() any {
+	p := &SizesParams{Params: canary.DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.Forever(), rolloutspec.SetWeight(50), rolloutspec.Forever()}
 	return p
 }
 
 // Plan walks the steps: each pause without end is promoted once its pods are there.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *SizesParams) Plan(on runner.Setting) *runner.Plan {
 	spec := p.Model(-1)
 	spec.MaxSurge, spec.MaxUnavailable = runner.Set(p.MaxSurge), runner.Set(p.MaxUnavailable)
 	c := canary.NewCourse(on.Rules, spec)

@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// SupersededParams are the scenario's parameters.
+type SupersededParams struct {
 	runner.Canary
 	Course         string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
 	MissingPods    int               `json:"missingPods" min:"0" max:"50" doc:"pods of v1 that are not available when that comes; they are back when its own first pods are"`
@@ -23,39 +23,39 @@ type Params struct {
 
 // Values of Params.Course.
 const (
-	Third           = "third"
-	ThirdThenSecond = "third-then-second"
-	ThirdThenFirst  = "third-then-first"
-	BackToFirst     = "back-to-first"
-	BackToOlder     = "back-to-older"
-	Degraded        = "degraded"
+	SupersededByV3           = "third"
+	SupersededByV3ThenV2     = "third-then-second"
+	SupersededByV3ThenV1     = "third-then-first"
+	SupersededByStable       = "back-to-first"
+	SupersededByOlder        = "back-to-older"
+	SupersededStableDegraded = "degraded"
 )
 
-// Scenario is canary-superseded.
-type Scenario struct{ runner.Base }
+// SupersededScenario is canary-superseded.
+type SupersededScenario struct{ runner.Base }
 
-func (Scenario) Name() string { return "canary-superseded" }
+func (SupersededScenario) Name() string { return "canary-superseded" }
 
-func (Scenario) Summary() string {
+func (SupersededScenario) Summary() string {
 	return "a third version, or the first again, while a canary is paused: who gets its traffic meanwhile?"
 }
 
-func (Scenario) Defaults() any {
-	return &Params{Canary: runner.DefaultCanary(), Course: Third, Quiet: scenario.Duration(10 * time.Second)}
+func (SupersededScenario) Defaults() any {
+	return &SupersededParams{Canary: runner.DefaultCanary(), Course: SupersededByV3, Quiet: scenario.Duration(10 * time.Second)}
 }
 
 // Check refuses courses that their parameters leave without a meaning.
-func (p *Params) Check(on runner.Setting) error {
+func (p *SupersededParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
 	}
 	switch {
 	case p.MissingPods > p.Replicas:
 		return scenario.Refuse("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
-	case p.MissingPods > 0 && p.Course == BackToOlder:
-		return scenario.Refuse("missingPods", "course %s has no pods of v1 to miss", BackToOlder)
-	case p.MissingPods == 0 && p.Course == Degraded:
-		return scenario.Refuse("missingPods", "course %s needs some", Degraded)
+	case p.MissingPods > 0 && p.Course == SupersededByOlder:
+		return scenario.Refuse("missingPods", "course %s has no pods of v1 to miss", SupersededByOlder)
+	case p.MissingPods == 0 && p.Course == SupersededStableDegraded:
+		return scenario.Refuse("missingPods", "course %s needs some", SupersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
 		return scenario.Refuse("missingPods", "does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
 	}
@@ -63,16 +63,16 @@ func (p *Params) Check(on runner.Setting) error {
 }
 
 // Plan is the moves of the course.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
+func (p *SupersededParams) Plan(on runner.Setting) *runner.Plan {
 	var setUp, drill runner.List
 	spec := p.Spec()
 	spec.WindowRevisions = p.RollbackWindow
 	switch p.Course {
-	case Degraded:
+	case SupersededStableDegraded:
 		drill = slices.Concat(p.missing(p.MissingPods), p.ToPause(runner.V2), p.missing(0), runner.Promotions(p.Steps))
-	case BackToFirst:
+	case SupersededByStable:
 		drill = slices.Concat(p.ToPause(runner.V2), p.missing(p.MissingPods), p.back(), p.missing(0))
-	case BackToOlder:
+	case SupersededByOlder:
 		setUp = slices.Concat(p.ToPause(runner.V2), runner.Promotions(p.Steps), p.Gone(), runner.List{rollouts.Elapse(rollouts.Apart)})
 		drill = slices.Concat(p.ToPause(runner.V3), p.again(runner.V1))
 	default:
@@ -80,20 +80,20 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 			p.ToPause(runner.V3), p.missing(0), runner.Promotions(p.Steps))
 	}
 	drill = append(drill, p.Gone()...)
-	if version, again := map[string]string{ThirdThenSecond: runner.V2, ThirdThenFirst: runner.V1}[p.Course]; again {
+	if version, again := map[string]string{SupersededByV3ThenV2: runner.V2, SupersededByV3ThenV1: runner.V1}[p.Course]; again {
 		drill = slices.Concat(drill, p.again(version), p.Gone())
 	}
 	return runner.Listed(on, spec, p.Quiet, setUp, drill)
 }
 
 // again are the moves that apply a version again whose pods are gone, and promote it.
-func (p *Params) again(version string) runner.List {
+func (p *SupersededParams) again(version string) runner.List {
 	return slices.Concat(runner.List{rollouts.Ready(version, 0), rollouts.Deploy(version)}, runner.OneByOne(version, 0, p.Replicas), runner.Promotions(p.Steps))
 }
 
 // back are the moves that apply the first version again. The pods that
 // dynamicStableScale has taken from it become ready one by one.
-func (p *Params) back() runner.List {
+func (p *SupersededParams) back() runner.List {
 	out := runner.List{rollouts.Deploy(runner.V1)}
 	if !p.DynamicStableScale {
 		return out
@@ -104,7 +104,7 @@ func (p *Params) back() runner.List {
 
 // missing takes pods of the first version away, or gives all of them back; nothing where
 // the course has none missing.
-func (p *Params) missing(pods int) runner.List {
+func (p *SupersededParams) missing(pods int) runner.List {
 	if p.MissingPods == 0 {
 		return nil
 	}

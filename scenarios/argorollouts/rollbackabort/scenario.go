@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
-type Params struct {
+// AbortParams are the scenario's parameters.
+type AbortParams struct {
 	rollback.Params
 	Escape   string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
 	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
@@ -22,26 +22,26 @@ type Params struct {
 
 // Values of Params.Escape.
 const (
-	Abort       = "abort"
-	PromoteFull = "promote-full"
+	EscapeAbort       = "abort"
+	EscapePromoteFull = "promote-full"
 )
 
-// Scenario is rollback-window-abort.
-type Scenario struct{ rollback.Base }
+// AbortScenario is rollback-window-abort.
+type AbortScenario struct{ rollback.Base }
 
-func (Scenario) Name() string { return "rollback-window-abort" }
+func (AbortScenario) Name() string { return "rollback-window-abort" }
 
-func (Scenario) Summary() string {
+func (AbortScenario) Summary() string {
 	return "abort (or promote --full) during a rollback inside rollbackWindow: does it help?"
 }
 
-func (Scenario) Defaults() any {
-	return &Params{Params: rollback.DefaultParams(), Escape: Abort, AtWeight: 100}
+func (AbortScenario) Defaults() any {
+	return &AbortParams{Params: rollback.DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
 }
 
 // Check also refuses an abort at a weight that the model never reaches.
-func (p *Params) Check(on runner.Setting) error {
-	if err := p.Params.Check(on); err != nil || p.Escape != Abort {
+func (p *AbortParams) Check(on runner.Setting) error {
+	if err := p.Params.Check(on); err != nil || p.Escape != EscapeAbort {
 		return err
 	}
 	if p.DynamicStableScale {
@@ -54,8 +54,8 @@ func (p *Params) Check(on runner.Setting) error {
 }
 
 // Plan claims of an abort whether it lasts, and whether anybody is told.
-func (p *Params) Plan(on runner.Setting) *runner.Plan {
-	if p.Escape == PromoteFull {
+func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
+	if p.Escape == EscapePromoteFull {
 		return p.With(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})
 	}
 	plan := p.With(on, rollouts.RollbackOptions{AbortAtWeight: &p.AtWeight})

@@ -6,13 +6,13 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 )
 
-// Scenario is rollback-window.
-type Scenario struct{ rollback.Base }
+// WindowScenario is rollback-window.
+type WindowScenario struct{ rollback.Base }
 
-func (Scenario) Name() string { return "rollback-window" }
+func (WindowScenario) Name() string { return "rollback-window" }
 
-func (Scenario) Summary() string {
+func (WindowScenario) Summary() string {
 	return "roll a canary back inside its rollbackWindow: how much traffic do the first pods get?"
 }
 
-func (Scenario) Defaults() any { return new(rollback.DefaultParams()) }
+func (WindowScenario) Defaults() any { return new(rollback.DefaultParams()) }
