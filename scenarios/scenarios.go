@@ -1,5 +1,5 @@
-// Package scenarios lists what Reckon can drill. Each scenario is a package of
-// its own, with its script, its prediction and a page that explains it.
+// Package scenarios lists every scenario that Reckon can run. Scenarios are grouped by controller,
+// and each has a script, a prediction and a page that explains it.
 package scenarios
 
 import (
@@ -8,16 +8,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios/argorollouts/bluegreen"
-	"reckon.dev/reckon/scenarios/argorollouts/canaryabort"
-	"reckon.dev/reckon/scenarios/argorollouts/canaryautoscaled"
-	"reckon.dev/reckon/scenarios/argorollouts/canaryedited"
-	"reckon.dev/reckon/scenarios/argorollouts/canaryprogress"
-	"reckon.dev/reckon/scenarios/argorollouts/canarypromote"
-	"reckon.dev/reckon/scenarios/argorollouts/canaryrouting"
-	"reckon.dev/reckon/scenarios/argorollouts/canarysizes"
-	"reckon.dev/reckon/scenarios/argorollouts/canarysuperseded"
-	"reckon.dev/reckon/scenarios/argorollouts/rollbackabort"
-	"reckon.dev/reckon/scenarios/argorollouts/rollbackwindow"
+	"reckon.dev/reckon/scenarios/argorollouts/canary"
+	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/upgrademidflight"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
@@ -43,17 +35,17 @@ import (
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		rollout.Scenario{},
-		rollbackwindow.WindowScenario{},
-		rollbackabort.AbortScenario{},
-		canaryabort.AbortScenario{},
-		canarysizes.SizesScenario{},
-		canarypromote.PromoteScenario{},
-		canaryprogress.ProgressScenario{},
-		canaryautoscaled.AutoscaledScenario{},
+		rollback.WindowScenario{},
+		rollback.AbortScenario{},
+		canary.AbortScenario{},
+		canary.SizesScenario{},
+		canary.PromoteScenario{},
+		canary.ProgressScenario{},
+		canary.AutoscaledScenario{},
 		bluegreen.Scenario{},
-		canarysuperseded.SupersededScenario{},
-		canaryedited.EditScenario{},
-		canaryrouting.RoutingScenario{},
+		canary.SupersededScenario{},
+		canary.EditScenario{},
+		canary.RoutingScenario{},
 		upgradenoop.Scenario{},
 		upgrademidflight.Scenario{},
 		kubernetesupgrade.Scenario{},

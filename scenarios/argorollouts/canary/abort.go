@@ -1,6 +1,4 @@
-// Package canaryabort is the scenario canary-abort: an update is aborted, perhaps while
-// pods are missing, and perhaps tried again.
-package canaryabort
+package canary
 
 import (
 	"fmt"
@@ -9,13 +7,12 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // AbortParams are the scenario's parameters.
 type AbortParams struct {
-	canary.Params
+	Params
 	AbortDelay    int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
 	StableMissing int    `json:"stableMissing" min:"0" max:"200" doc:"pods of v1 that are not ready when the abort comes; they become so afterwards"`
 	CanaryMissing int    `json:"canaryMissing" min:"0" max:"200" doc:"pods of v2 that are not ready when the abort comes; those that still exist become so afterwards"`
@@ -31,7 +28,7 @@ const (
 )
 
 // AbortScenario is canary-abort.
-type AbortScenario struct{ canary.Base }
+type AbortScenario struct{ Base }
 
 func (AbortScenario) Name() string { return "canary-abort" }
 
@@ -40,7 +37,7 @@ func (AbortScenario) Summary() string {
 }
 
 func (AbortScenario) Defaults() any {
-	return &AbortParams{Params: canary.DefaultParams(), AbortDelay: 5, Retry: RetryNone}
+	return &AbortParams{Params: DefaultParams(), AbortDelay: 5, Retry: RetryNone}
 }
 
 // minDelayForImmediateRetry: a retry comes a second or two after the abort, and must come inside the delay.
@@ -78,8 +75,8 @@ func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
 }
 
 // paused is the update when the abort comes. It refuses what leaves nothing to abort.
-func (p *AbortParams) paused(on runner.Setting) *canary.Course {
-	c := canary.NewCourse(on.Rules, p.Model(p.AbortDelay))
+func (p *AbortParams) paused(on runner.Setting) *Course {
+	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
 	c.RefuseIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry, "abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
 	c.RefuseIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
@@ -118,7 +115,7 @@ func addAbortClaims(p *runner.Plan, out *judge.Prediction) {
 		if _, ok := p.Leg(a.whole); ok {
 			kept.From, kept.Window.From = runner.Is(runner.Available(runner.V1), judge.GreaterEqual, p.Spec.Replicas), a.whole
 		}
-		out.Claims = append(out.Claims, p.Claim(canary.Slug(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+		out.Claims = append(out.Claims, p.Claim(Slug(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
 			rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
 	}
 }

@@ -1,26 +1,22 @@
-// Package canarysizes is the scenario canary-sizes: an update walks its steps to the end,
-// and at each the two ReplicaSets have the sizes that weight, setCanaryScale,
-// minPodsPerReplicaSet, maxSurge and maxUnavailable give them.
-package canarysizes
+package canary
 
 import (
 	"fmt"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // SizesParams are the scenario's parameters.
 type SizesParams struct {
-	canary.Params
+	Params
 	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"pods above the replicas that the basic canary may have; -1 leaves it unset, that is 25 %"`
 	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
 }
 
 // SizesScenario is canary-sizes.
-type SizesScenario struct{ canary.Base }
+type SizesScenario struct{ Base }
 
 func (SizesScenario) Name() string { return "canary-sizes" }
 
@@ -29,7 +25,7 @@ func (SizesScenario) Summary() string {
 }
 
 func (SizesScenario) Defaults() any {
-	p := &SizesParams{Params: canary.DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
+	p := &SizesParams{Params: DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.Forever(), rolloutspec.SetWeight(50), rolloutspec.Forever()}
 	return p
@@ -39,7 +35,7 @@ func (SizesScenario) Defaults() any {
 func (p *SizesParams) Plan(on runner.Setting) *runner.Plan {
 	spec := p.Model(-1)
 	spec.MaxSurge, spec.MaxUnavailable = runner.Set(p.MaxSurge), runner.Set(p.MaxUnavailable)
-	c := canary.NewCourse(on.Rules, spec)
+	c := NewCourse(on.Rules, spec)
 	c.RefuseIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable", "is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
 	c.Update()
 	for range p.Steps {

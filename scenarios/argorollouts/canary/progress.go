@@ -1,6 +1,4 @@
-// Package canaryprogress is the scenario canary-progress: not all pods of an update become
-// ready. When does it go on all the same, when is it given up, and who is told?
-package canaryprogress
+package canary
 
 import (
 	"fmt"
@@ -9,13 +7,12 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // ProgressParams are the scenario's parameters.
 type ProgressParams struct {
-	canary.Params
+	Params
 	Deadline      int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
 	DeadlineAbort bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
 	Ready         int    `json:"ready" min:"0" max:"200" doc:"pods of v2 that become ready; the others do so after everything else"`
@@ -34,7 +31,7 @@ const (
 const progressAbortDelay = 5
 
 // ProgressScenario is canary-progress.
-type ProgressScenario struct{ canary.Base }
+type ProgressScenario struct{ Base }
 
 func (ProgressScenario) Name() string { return "canary-progress" }
 
@@ -43,7 +40,7 @@ func (ProgressScenario) Summary() string {
 }
 
 func (ProgressScenario) Defaults() any {
-	return &ProgressParams{Params: canary.DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
+	return &ProgressParams{Params: DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
 }
 
 const phaseDeadline = "progress deadline"
@@ -55,10 +52,10 @@ func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
 	if p.Threshold != ThresholdNone {
 		spec.Threshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.Threshold), Value: p.Enough}
 	}
-	c := canary.NewCourse(on.Rules, spec)
+	c := NewCourse(on.Rules, spec)
 	c.RefuseIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
 	c.RefuseIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
-	c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
+	c.Turn(LegUpdate, rollouts.Deploy(runner.V2))
 	c.RefuseIf(p.Ready > c.Set(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step", p.Ready, c.Set(runner.V2).Size)
 	if p.Ready > 0 {
 		c.Ramp("some pods of v2 become ready", runner.V2, p.Ready)
@@ -95,6 +92,6 @@ func deadlineClaim(p *runner.Plan) judge.Claim {
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
 	return p.Claim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
 		From: runner.Is(runner.Available(runner.V2), judge.GreaterEqual, leg.Start.Available[runner.V2]), To: degraded,
-		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: canary.LegUpdate, To: phaseDeadline},
+		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: LegUpdate, To: phaseDeadline},
 	}, rules...)
 }

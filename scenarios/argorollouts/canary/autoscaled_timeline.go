@@ -1,4 +1,4 @@
-package canaryautoscaled
+package canary
 
 import (
 	"fmt"
@@ -6,7 +6,6 @@ import (
 
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
@@ -25,16 +24,16 @@ func (p *AutoscaledParams) autoscaler() hpa.Autoscaler {
 // A hpaTimeline is one in which an autoscaler has its say: whenever the Rollout is at rest it
 // looks, and what it changes is a leg of its own.
 type hpaTimeline struct {
-	*canary.Course
+	*Course
 	autoscaler hpa.Autoscaler
 	load       hpa.External
 }
 
 func (p *AutoscaledParams) play(rules rollouts.Rules) *hpaTimeline {
-	c := &hpaTimeline{Course: canary.NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas), load: autoscaling.External(p.Load)}
-	c.turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
+	c := &hpaTimeline{Course: NewCourse(rules, p.Model(-1)), autoscaler: p.autoscaler().SyncExternal(autoscaling.External(p.Load), p.Replicas), load: autoscaling.External(p.Load)}
+	c.turn(LegUpdate, rollouts.Deploy(runner.V2))
 	if p.When != LoadWhileScaling {
-		c.grow(canary.LegGrow, runner.V2)
+		c.grow(LegGrow, runner.V2)
 	}
 	if p.When == LoadWhileFinishing {
 		c.promote(c.pauses)
@@ -139,5 +138,5 @@ func (c *hpaTimeline) pauses() bool {
 
 // isUserCommand says whether a move is something that is done to the Rollout under the autoscaler.
 func isUserCommand(stop rollouts.Stop) bool {
-	return stop.Title == canary.LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
+	return stop.Title == LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
 }

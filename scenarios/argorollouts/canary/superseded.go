@@ -1,7 +1,4 @@
-// Package canarysuperseded is the scenario canary-superseded: while a canary is paused at
-// a step, a third version comes, or the first again, with a stable version that may be
-// short of pods.
-package canarysuperseded
+package canary
 
 import (
 	"slices"

@@ -1,6 +1,4 @@
-// Package canaryrouting is the scenario canary-routing: what else than one listed route
-// the weights of a canary have to do with.
-package canaryrouting
+package canary
 
 import (
 	"slices"

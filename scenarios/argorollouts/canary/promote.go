@@ -1,18 +1,15 @@
-// Package canarypromote is the scenario canary-promote: somebody pushes an update on, with
-// one of the plugin's promote commands, in one of the states in which that is done.
-package canarypromote
+package canary
 
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // PromoteParams are the scenario's parameters.
 type PromoteParams struct {
-	canary.Params
+	Params
 	Command    string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
 	When       string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"when: in the first pause without end, after it while the next step has one of its new pods, before v2 has any ready pod, or in an aborted update"`
 	AbortDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
@@ -32,7 +29,7 @@ var promoteCommands = map[string]rollouts.Act{
 }
 
 // PromoteScenario is canary-promote.
-type PromoteScenario struct{ canary.Base }
+type PromoteScenario struct{ Base }
 
 func (PromoteScenario) Name() string { return "canary-promote" }
 
@@ -41,19 +38,19 @@ func (PromoteScenario) Summary() string {
 }
 
 func (PromoteScenario) Defaults() any {
-	p := &PromoteParams{Params: canary.DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
+	p := &PromoteParams{Params: DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(60), rolloutspec.Forever()}
 	return p
 }
 
 // Plan refuses steps in which the moment of the command does not come.
 func (p *PromoteParams) Plan(on runner.Setting) *runner.Plan {
-	c := canary.NewCourse(on.Rules, p.Model(p.AbortDelay))
+	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
 	c.RefuseIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
-	c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
+	c.Turn(LegUpdate, rollouts.Deploy(runner.V2))
 	if p.When != PromoteWithoutPods {
-		c.Ramp(canary.LegGrow, runner.V2, 0)
+		c.Ramp(LegGrow, runner.V2, 0)
 		c.RefuseIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
 	}
 	switch p.When {

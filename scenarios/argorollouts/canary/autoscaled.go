@@ -1,6 +1,4 @@
-// Package canaryautoscaled is the scenario canary-autoscaled: a HorizontalPodAutoscaler
-// scales a Rollout in the middle of a canary update.
-package canaryautoscaled
+package canary
 
 import (
 	"time"
@@ -9,7 +7,6 @@ import (
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -17,7 +14,7 @@ import (
 
 // AutoscaledParams are the scenario's parameters.
 type AutoscaledParams struct {
-	canary.Params
+	Params
 	MinReplicas int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
 	MaxReplicas int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
 	Load        int    `json:"load" min:"1" max:"20000" doc:"what all pods carry together before and while v2 comes, in percent of what the autoscaler wants one pod to carry"`
@@ -33,7 +30,7 @@ const (
 )
 
 // AutoscaledScenario is canary-autoscaled.
-type AutoscaledScenario struct{ canary.Base }
+type AutoscaledScenario struct{ Base }
 
 func (AutoscaledScenario) Name() string { return "canary-autoscaled" }
 
@@ -43,7 +40,7 @@ func (AutoscaledScenario) Summary() string {
 
 // Defaults is a load of which each pod carries 95 %, before and after.
 func (AutoscaledScenario) Defaults() any {
-	p := &AutoscaledParams{Params: canary.DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
+	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(30), rolloutspec.Forever()}
 	return p
 }

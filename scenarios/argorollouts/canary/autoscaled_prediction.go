@@ -1,4 +1,4 @@
-package canaryautoscaled
+package canary
 
 import (
 	"fmt"

@@ -1,6 +1,4 @@
-// Package canaryedited is the scenario canary-steps-edited: while a canary is paused at a
-// step, somebody edits its steps or its replicas.
-package canaryedited
+package canary
 
 import (
 	"time"

@@ -1,6 +1,4 @@
-// Package rollbackabort is the scenario rollback-window-abort: during a
-// rollback inside rollbackWindow somebody reaches for a way out.
-package rollbackabort
+package rollback
 
 import (
 	"slices"
@@ -9,13 +7,12 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // AbortParams are the scenario's parameters.
 type AbortParams struct {
-	rollback.Params
+	Params
 	Escape   string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
 	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
@@ -27,7 +24,7 @@ const (
 )
 
 // AbortScenario is rollback-window-abort.
-type AbortScenario struct{ rollback.Base }
+type AbortScenario struct{ Base }
 
 func (AbortScenario) Name() string { return "rollback-window-abort" }
 
@@ -36,7 +33,7 @@ func (AbortScenario) Summary() string {
 }
 
 func (AbortScenario) Defaults() any {
-	return &AbortParams{Params: rollback.DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
+	return &AbortParams{Params: DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
 }
 
 // Check also refuses an abort at a weight that the model never reaches.
