@@ -17,17 +17,12 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/istiod/istiodcost"
 	"reckon.dev/reckon/scenarios/istiod/istiodthrottle"
-	"reckon.dev/reckon/scenarios/kubernetes/autoscaledapply"
-	"reckon.dev/reckon/scenarios/kubernetes/autoscaledupdate"
+	"reckon.dev/reckon/scenarios/kubernetes/autoscaled"
+	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 	"reckon.dev/reckon/scenarios/kubernetes/eviction"
 	"reckon.dev/reckon/scenarios/kubernetes/kubernetesupgrade"
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
-	"reckon.dev/reckon/scenarios/kubernetes/rollingupdate"
-	"reckon.dev/reckon/scenarios/kubernetes/scaling"
 	"reckon.dev/reckon/scenarios/kubernetes/scripted"
-	"reckon.dev/reckon/scenarios/kubernetes/sharedbudget"
-	"reckon.dev/reckon/scenarios/kubernetes/singlereplica"
-	"reckon.dev/reckon/scenarios/kubernetes/stalledupdate"
 	"reckon.dev/reckon/scenarios/kubernetes/statefulsetpartition"
 )
 
@@ -50,17 +45,17 @@ func All() []scenario.Scenario {
 		upgrademidflight.Scenario{},
 		kubernetesupgrade.Scenario{},
 		scripted.Deployment{},
-		rollingupdate.Scenario{},
-		scaling.Scenario{},
-		singlereplica.Scenario{},
-		stalledupdate.Scenario{},
+		deployments.RollingUpdateScenario{},
+		deployments.ScalingScenario{},
+		deployments.SingleReplicaRestartScenario{},
+		deployments.StalledUpdateScenario{},
 		revisions.Scenario{},
 		scripted.StatefulSet{},
 		statefulsetpartition.Scenario{},
 		eviction.Scenario{},
-		sharedbudget.Scenario{},
-		autoscaledupdate.Scenario{},
-		autoscaledapply.Scenario{},
+		eviction.SharedBudgetScenario{},
+		autoscaled.UpdateScenario{},
+		autoscaled.ApplyScenario{},
 		connections.MassEvictionScenario{},
 		connections.ScaleOutScenario{},
 		connections.AutoscaledScenario{},

@@ -8,10 +8,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/scenariotest"
-	"reckon.dev/reckon/scenarios/kubernetes/rollingupdate"
-	"reckon.dev/reckon/scenarios/kubernetes/scaling"
-	"reckon.dev/reckon/scenarios/kubernetes/singlereplica"
-	"reckon.dev/reckon/scenarios/kubernetes/stalledupdate"
+	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 )
 
 // TestAnswerKeysOfDeployments: over parameters that reach all branches of the
@@ -22,18 +19,18 @@ func TestAnswerKeysOfDeployments(t *testing.T) {
 		scenario scenario.Scenario
 		params   []string
 	}{
-		{rollingupdate.Scenario{}, []string{
+		{deployments.RollingUpdateScenario{}, []string{
 			`{}`, `{"replicas":0}`, `{"replicas":1}`, `{"strategy":"Recreate","linger":"2s"}`, `{"linger":"2s"}`, `{"replicas":1000}`,
 			`{"meanwhile":"scale","scaleTo":0}`, `{"meanwhile":"rollover"}`, `{"revisionHistoryLimit":0}`,
 			`{"preStop":"3s"}`, `{"maxSurge":0,"maxUnavailable":"100%","startup":"4s"}`, `{"rate":0}`,
 		}},
-		{singlereplica.Scenario{}, []string{
+		{deployments.SingleReplicaRestartScenario{}, []string{
 			`{}`, `{"maxSurge":0,"maxUnavailable":1}`, `{"strategy":"Recreate","linger":"2s"}`, `{"budget":true}`,
 			`{"minReadySeconds":4,"flap":true}`, `{"linger":"2s","revisionHistoryLimit":0}`,
 			`{"shutdown":"exit"}`, `{"maxSurge":0,"maxUnavailable":1,"preStop":"3s"}`, `{"startup":"0s"}`,
 		}},
-		{stalledupdate.Scenario{}, []string{`{}`, `{"ready":3}`, `{"strategy":"Recreate"}`, `{"revisionHistoryLimit":0}`}},
-		{scaling.Scenario{}, []string{`{}`, `{"replicas":1,"sizes":[12,3,0,2]}`}},
+		{deployments.StalledUpdateScenario{}, []string{`{}`, `{"ready":3}`, `{"strategy":"Recreate"}`, `{"revisionHistoryLimit":0}`}},
+		{deployments.ScalingScenario{}, []string{`{}`, `{"replicas":1,"sizes":[12,3,0,2]}`}},
 	} {
 		for _, text := range c.params {
 			params := c.scenario.Defaults()

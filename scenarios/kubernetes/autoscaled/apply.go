@@ -1,0 +1,119 @@
+package autoscaled
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/model/hpa"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+)
+
+// What a manifest has of spec.replicas.
+const (
+	ReplicasKept    = "kept"
+	ReplicasAbsent  = "absent"
+	ReplicasRemoved = "removed"
+)
+
+// ApplyParams are the scenario's parameters. Replicas are those that the manifest has.
+type ApplyParams struct {
+	workload.OwnDeployment
+	Replicas    int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
+	Field       string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
+	MinReplicas int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
+	MaxReplicas int               `json:"maxReplicas" min:"1" max:"500" doc:"most replicas of the autoscaler; the load needs them all"`
+	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+}
+
+// ApplyScenario is autoscaled-apply.
+type ApplyScenario struct{}
+
+func (ApplyScenario) Name() string { return "autoscaled-apply" }
+
+func (ApplyScenario) Summary() string {
+	return "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?"
+}
+
+func (ApplyScenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (ApplyScenario) Components(cluster.Capabilities) []string { return nil }
+
+// Exclusive: the definition that stands in for the metrics API is cluster-wide.
+func (ApplyScenario) Exclusive(any) bool { return true }
+
+func (ApplyScenario) Defaults() any {
+	return &ApplyParams{Replicas: 3, Field: ReplicasKept, MinReplicas: 3, MaxReplicas: 20, Quiet: scenario.Duration(12 * time.Second)}
+}
+
+func (ApplyScenario) Check(params any, _ map[string]string) error {
+	p := params.(*ApplyParams)
+	if p.MinReplicas > p.MaxReplicas {
+		return scenario.Refuse("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
+	}
+	return nil
+}
+
+func (ApplyScenario) Expected(params any) time.Duration {
+	p := params.(*ApplyParams)
+	rules, _ := hpa.RulesFor("newest")
+	return 15*time.Second + time.Duration(len(p.sizes(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
+}
+
+// deployment is the one that the apply meets.
+func (p *ApplyParams) deployment() workload.Deployment {
+	d := workload.DefaultDeployment(p.MaxReplicas)
+	d.OwnDeployment = p.OwnDeployment
+	return d
+}
+
+// Script lets the autoscaler come to rest, applies v2, and waits until all replicas are back.
+func (s ApplyScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*ApplyParams)
+	w := workload.Script{Deployment: p.deployment(), Stage: st}
+	limit := 2*s.Expected(p) + workload.ControlLimit
+	return autoscaling.Readings{Stage: st}.During(ctx, 100*p.MaxReplicas, func(ctx context.Context) error {
+		return workload.InOrder(ctx,
+			func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) },
+			w.Step("autoscale", func(ctx context.Context) error { return p.autoscale(ctx, st) }),
+			w.Step(workload.StepUpdate, func(ctx context.Context) error {
+				st.Readiness.Open(workload.V2)
+				return w.Patch(ctx, p.patch())
+			}),
+			w.Step(workload.StepSettle, func(ctx context.Context) error {
+				back := st.Until(ctx, "all replicas", workload.Deployments, limit, func(v *series.View) bool {
+					return workload.Complete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
+				})
+				return cmp.Or(back, w.Settle(ctx, workload.V2, limit))
+			}),
+			func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) },
+		)
+	})
+}
+
+func (p *ApplyParams) autoscale(ctx context.Context, st *driver.Stage) error {
+	hpa, err := autoscaling.Autoscaler("rollback/autoscaler.yaml", st.Namespace, p.MinReplicas, p.MaxReplicas)
+	if err != nil {
+		return err
+	}
+	hpa.Spec.ScaleTargetRef.APIVersion, hpa.Spec.ScaleTargetRef.Kind = "apps/v1", "Deployment"
+	if err := st.Client.Create(ctx, hpa); err != nil {
+		return fmt.Errorf("creating the autoscaler: %w", err)
+	}
+	return st.Until(ctx, "an autoscaler at rest", autoscaling.Autoscalers, autoscaling.Limit, autoscaling.Rests(p.MaxReplicas))
+}
+
+// patch is what the three-way merge of kubectl apply and of Helm sends: what the manifest has
+// otherwise than the object, and null for what only the manifest before had.
+func (p *ApplyParams) patch() string {
+	replicas := map[string]string{ReplicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas), ReplicasRemoved: `"replicas":null,`}[p.Field]
+	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, driver.VersionLabel, workload.V2)
+}

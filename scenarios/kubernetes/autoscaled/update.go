@@ -1,0 +1,101 @@
+package autoscaled
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/model/hpa"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+)
+
+// UpdateParams are the scenario's parameters.
+type UpdateParams struct {
+	workload.Deployment
+	MinReplicas int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
+	MaxReplicas int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
+	Usage       int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
+	Startup     scenario.Duration `json:"startup" doc:"how long a new pod runs, and has a metric, before it is ready"`
+	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+}
+
+// UpdateScenario is autoscaled-update.
+type UpdateScenario struct{}
+
+var (
+	_ scenario.Scenario   = UpdateScenario{}
+	_ scenario.Exclusive  = UpdateScenario{}
+	_ scenario.GuardNames = UpdateScenario{}
+)
+
+func (UpdateScenario) Name() string { return "autoscaled-update" }
+
+func (UpdateScenario) Summary() string {
+	return "update a Deployment under a HorizontalPodAutoscaler: are the surge's pods taken for load?"
+}
+
+func (UpdateScenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (UpdateScenario) Components(cluster.Capabilities) []string { return nil }
+
+// Exclusive: the definition that stands in for the metrics API is cluster-wide.
+func (UpdateScenario) Exclusive(any) bool { return true }
+
+func (UpdateScenario) Defaults() any {
+	return &UpdateParams{
+		Deployment: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, Usage: 100,
+		Startup: scenario.Duration(8 * time.Second), Quiet: scenario.Duration(12 * time.Second),
+	}
+}
+
+func (s UpdateScenario) Check(params any, _ map[string]string) error {
+	p := params.(*UpdateParams)
+	if err := p.Deployment.Check(); err != nil {
+		return err
+	}
+	if p.Strategy == workload.Recreate {
+		return scenario.Refuse("strategy", "%q has no surge, expected %s", p.Strategy, workload.RollingUpdate)
+	}
+	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
+		return scenario.Refuse("replicas", "%d is outside the autoscaler's bounds, expected %d to %d", p.Replicas, p.MinReplicas, p.MaxReplicas)
+	}
+	if least, _ := p.Fences(); least == 0 {
+		return scenario.Refuse("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
+	}
+	if p.Startup.Std() < autoscaling.AtMost {
+		return scenario.Refuse("startup", "%s may be over before the autoscaler looks, expected at least %s", p.Startup, autoscaling.AtMost)
+	}
+	if d := s.Expected(p); d > hpa.Stabilization-time.Minute {
+		return scenario.Refuse("startup", "the run would take %s: after %s the autoscaler forgets what it proposed", d.Round(time.Second), hpa.Stabilization)
+	}
+	return nil
+}
+
+// newest are the rules where the version does not matter.
+var newest, _ = hpa.RulesFor("newest")
+
+// Expected is that of the sizes on the newest rules.
+func (UpdateScenario) Expected(params any) time.Duration {
+	p := params.(*UpdateParams)
+	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
+	sizes := p.sizes(newest)
+	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod + time.Duration(p.waves(sizes.during.Greatest()))*each + p.Quiet.Std()
+}
+
+// waves is how often new pods have to become available, one lot after the other.
+func (p *UpdateParams) waves(replicas int) int {
+	d := p.at(replicas)
+	least, most := d.Fences()
+	lot := max(1, most-least)
+	return (replicas + lot - 1) / lot
+}
+
+// at is the Deployment at another size.
+func (p *UpdateParams) at(replicas int) workload.Deployment {
+	d := p.Deployment
+	d.Replicas = replicas
+	return d
+}

@@ -1,0 +1,111 @@
+package deployments
+
+import (
+	"cmp"
+	"maps"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// What happens while the update is under way.
+const (
+	MeanwhileNothing  = "nothing"
+	MeanwhileScale    = "scale"
+	MeanwhileRollover = "rollover"
+)
+
+// How the new pods become ready.
+const (
+	ReadinessStartup  = "start-up"
+	ReadinessOneByOne = "one-by-one"
+)
+
+// RollingUpdateParams are the scenario's parameters.
+type RollingUpdateParams struct {
+	workload.Deployment
+	Readiness string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
+	Startup   scenario.Duration `json:"startup" doc:"the time of readiness"`
+	Meanwhile string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
+	Held      int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
+	ScaleTo   int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
+	Quiet     scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	workload.Serving
+}
+
+// RollingUpdateScenario is rolling-update.
+type RollingUpdateScenario struct{}
+
+var (
+	_ scenario.Scenario  = RollingUpdateScenario{}
+	_ scenario.Exclusive = RollingUpdateScenario{}
+)
+
+func (RollingUpdateScenario) Name() string { return "rolling-update" }
+
+func (RollingUpdateScenario) Summary() string {
+	return "change a Deployment's template: how few pods are available, how many exist, in which order?"
+}
+
+// Needs a script's hand on readiness where the update is held, or goes on pod by pod.
+func (RollingUpdateScenario) Needs(params any) cluster.Capabilities {
+	if p := params.(*RollingUpdateParams); p.Meanwhile != MeanwhileNothing || p.Readiness != ReadinessStartup {
+		return cluster.Capabilities{cluster.ScriptedReadiness}
+	}
+	return cluster.Capabilities{cluster.StartupTime}
+}
+
+func (RollingUpdateScenario) Guards() map[string]string {
+	names := workload.GuardNames()
+	maps.Copy(names, workload.RequestGuardNames())
+	return names
+}
+
+func (RollingUpdateScenario) Components(cluster.Capabilities) []string { return nil }
+
+func (RollingUpdateScenario) Defaults() any {
+	return &RollingUpdateParams{
+		Deployment: workload.DefaultDeployment(4),
+		Readiness:  ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
+		Meanwhile: MeanwhileNothing, Held: 1, ScaleTo: 8, Quiet: workload.Quiet, Serving: workload.DefaultServing(),
+	}
+}
+
+func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
+	p := params.(*RollingUpdateParams)
+	if err := cmp.Or(p.Deployment.Check(), p.Serving.Check(p.Deployment)); err != nil {
+		return err
+	}
+	if p.Meanwhile != MeanwhileNothing && p.Strategy == workload.Recreate {
+		return scenario.Refuse("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way", p.Meanwhile)
+	}
+	return nil
+}
+
+// Exclusive says so for large Deployments.
+func (RollingUpdateScenario) Exclusive(params any) bool {
+	p := params.(*RollingUpdateParams)
+	return workload.Crowd(p.biggest())
+}
+
+// MostPods is the upper fence; no surge is larger than the new version.
+func (RollingUpdateScenario) MostPods(params any) int {
+	p := params.(*RollingUpdateParams)
+	_, most := p.Fences()
+	return min(most, 2*p.Replicas)
+}
+
+func (RollingUpdateScenario) Expected(params any) time.Duration {
+	p := params.(*RollingUpdateParams)
+	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std()
+	rounds := p.Replicas
+	if least, most := p.Fences(); p.Readiness == ReadinessStartup && most > least {
+		rounds = (p.Replicas + most - least - 1) / (most - least)
+	}
+	if p.Meanwhile != MeanwhileNothing {
+		rounds *= 2
+	}
+	return 6*time.Second + workload.PodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) + p.Quiet.Std()
+}

@@ -1,0 +1,74 @@
+package deployments_test
+
+import (
+	"testing"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// reset is a request that a pod had taken when it ended.
+var reset = recording.Failure{Cause: recording.Reset, Text: "connection reset by peer"}
+
+// settling are the client's intervals from the update to its end.
+func settling(tp *enginetest.Tape) []int {
+	return tp.During(workload.StepSettle, tp.Requests(driver.HTTP))
+}
+
+func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		recording string
+		alter     func(tp *enginetest.Tape)
+		claim     string
+	}{
+		"a request is lost although the pods served on": {"kind-four-preStop", func(tp *enginetest.Tape) {
+			tp.Fail(settling(tp)[20:21], "v2", reset, 1)
+		}, "lost"},
+		"more are lost than are led to pods that end": {"kind-four", func(tp *enginetest.Tape) {
+			tp.Fail(settling(tp), "v1", reset, 2)
+			tp.Fail(settling(tp), "v2", reset, 2)
+		}, "lost"},
+		"requests are lost after the update": {"kind-four", func(tp *enginetest.Tape) {
+			tp.Fail(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP))[40:], "v2", reset, 1)
+		}, "lost-only-then"},
+		"v2 answers before it has a ready pod": {"kind-four", func(tp *enginetest.Tape) {
+			tp.MoveAnswers(settling(tp)[:1], "v1", "v2", 1)
+		}, "answers-v2"},
+		"v1 answers after its last pod has ended": {"kind-four", func(tp *enginetest.Tape) {
+			tp.MoveAnswers(tp.During(workload.StepQuiet, tp.Requests(driver.HTTP)), "v2", "v1", 1)
+		}, "answers-v1"},
+		"new pods are made while one old pod has not ended": {"kind-Recreate", func(tp *enginetest.Tape) {
+			name := tp.Facts[readyPod(tp, "v1", 0)].Object.Name
+			for i := len(tp.Facts) - 1; i >= 0; i-- {
+				o := tp.Facts[i].Object
+				if o != nil && o.Name == name && tp.Is(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
+					tp.Drop(i)
+				}
+			}
+		}, "moves"},
+	} {
+		enginetest.AlterBreaks(t, name, "testdata/rolling-update/"+c.recording, c.alter, c.claim)
+	}
+}
+
+// A client that died may have missed what was lost.
+func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"kind-four", "kind-four-preStop"} {
+		tp := enginetest.Load(t, "testdata/rolling-update/"+name)
+		tp.Dies(driver.HTTP, len(tp.Requests(driver.HTTP))/2)
+		if v := tp.Verdict(); v.Outcome != judge.Undecided {
+			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
+		}
+	}
+}
+
+func TestRollingUpdateKindRecordingsPass(t *testing.T) {
+	t.Parallel()
+	enginetest.Pass(t, "testdata/rolling-update/kind-four", "testdata/rolling-update/kind-four-preStop", "testdata/rolling-update/kind-Recreate")
+}

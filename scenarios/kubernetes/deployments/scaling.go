@@ -1,0 +1,142 @@
+package deployments
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/deployment"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// ScalingParams are the scenario's parameters.
+type ScalingParams struct {
+	workload.Deployment
+	Sizes   []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
+	Startup scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
+	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+}
+
+// ScalingScenario is scaling.
+type ScalingScenario struct{}
+
+var (
+	_ scenario.Scenario  = ScalingScenario{}
+	_ scenario.Exclusive = ScalingScenario{}
+)
+
+func (ScalingScenario) Name() string { return "scaling" }
+
+func (ScalingScenario) Summary() string {
+	return "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves"
+}
+
+func (ScalingScenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (ScalingScenario) Components(cluster.Capabilities) []string { return nil }
+
+func (ScalingScenario) Defaults() any {
+	return &ScalingParams{
+		Deployment: workload.DefaultDeployment(4), Sizes: []int{0, 4},
+		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.Quiet,
+	}
+}
+
+func (ScalingScenario) Check(params any, _ map[string]string) error {
+	p := params.(*ScalingParams)
+	if len(p.Sizes) == 0 || len(p.Sizes) > 20 {
+		return scenario.Refuse("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
+	}
+	before := p.Replicas
+	for i, n := range p.Sizes {
+		if n < 0 || n > workload.MostReplicas {
+			return scenario.Refuse(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d", n, workload.MostReplicas)
+		}
+		if n == before {
+			return scenario.Refuse(fmt.Sprintf("sizes[%d]", i), "%d is the size that the Deployment has already", n)
+		}
+		before = n
+	}
+	return p.Deployment.Check()
+}
+
+// Exclusive says so for large Deployments.
+func (ScalingScenario) Exclusive(params any) bool {
+	p := params.(*ScalingParams)
+	return workload.Crowd(append([]int{p.Replicas}, p.Sizes...)...)
+}
+
+func (ScalingScenario) Expected(params any) time.Duration {
+	p := params.(*ScalingParams)
+	total := 5*time.Second + p.Quiet.Std()
+	for _, n := range append([]int{p.Replicas}, p.Sizes...) {
+		total += time.Second + p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + workload.PodTime(n)
+	}
+	return total
+}
+
+// Script deploys v1 and scales it.
+func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	p := params.(*ScalingParams)
+	w := workload.Script{Deployment: p.Deployment, Stage: st}
+	limit := 2*s.Expected(params) + workload.ControlLimit
+	acts := []workload.Act{func(ctx context.Context) error { return w.Deploy(ctx, workload.V1) }}
+	for i, n := range p.Sizes {
+		acts = append(acts, w.Step(ScalingStepName(i, n), func(ctx context.Context) error {
+			st.Readiness.After(workload.V1, p.Startup.Std())
+			if err := w.Scale(ctx, n); err != nil {
+				return err
+			}
+			return w.Settle(ctx, workload.V1, limit)
+		}))
+	}
+	acts = append(acts, func(ctx context.Context) error { return w.Finish(ctx, p.Quiet.Std()) })
+	return workload.InOrder(ctx, acts...)
+}
+
+// ScalingStepName names the i-th scaling.
+func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
+
+// Predict: with one active ReplicaSet a scaling is one write.
+func (ScalingScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*ScalingParams)
+	k := workload.NewKey(p.Deployment, in, workload.V1)
+	drilled := series.Window{From: ScalingStepName(0, p.Sizes[0]), To: workload.StepQuiet}
+	sizes, moves := []int{p.Replicas}, []deployment.Move{}
+	most := p.Replicas
+	for _, n := range p.Sizes {
+		sizes, moves, most = append(sizes, n), append(moves, deployment.ScaleTo(n)), max(most, n)
+	}
+	trace, err := deployment.Play(p.Spec(), moves...)
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	last := p.Sizes[len(p.Sizes)-1]
+	out := k.Prediction()
+	out.Claims = append(out.Claims,
+		k.Ceiling(most, drilled),
+		judge.Claim{
+			ID: "sizes", Sentence: "the ReplicaSet takes exactly these sizes, one write for each scaling",
+			Basis: k.Basis(deployment.RuleOnly),
+			Check: judge.Sequence{Of: workload.Wanted(workload.V1), Want: judge.Numbers(sizes...), Window: drilled},
+		},
+		k.Moves(drilled, len(p.Sizes)),
+		judge.Claim{
+			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.Basis(deployment.RuleRevision),
+			Check: judge.Sequence{Of: workload.Revision, Want: []series.Value{series.Text("1")}, Window: drilled},
+		},
+	)
+	out.Claims = append(out.Claims, k.PodsFollow(drilled)...)
+	out.Claims = append(out.Claims, k.Ended(workload.V1, last, 1, drilled)...)
+	out.Claims = append(out.Claims, k.Still(p.Quiet.Std()))
+	out.Chart.Window.From = drilled.From
+	out.Tables = append(out.Tables, k.TraceTable(trace))
+	return out, nil
+}

@@ -1,0 +1,37 @@
+package deployments_test
+
+import (
+	"testing"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
+	t.Parallel()
+	empty := func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 0 }
+	for name, c := range map[string]struct {
+		alter func(tp *enginetest.Tape)
+		claim string
+	}{
+		"a step between": {func(tp *enginetest.Tape) {
+			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
+		}, "sizes"},
+		"a size that nobody asked for": {func(tp *enginetest.Tape) {
+			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
+		}, "moves"},
+		"a new revision": {func(tp *enginetest.Tape) {
+			i := tp.Find(workload.Deployments, 0, empty)
+			tp.Set(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
+		}, "no-revision"},
+	} {
+		enginetest.AlterBreaks(t, name, "testdata/scaling/to-nothing-and-back", c.alter, c.claim)
+	}
+}
+
+func TestScalingRecordingsPass(t *testing.T) {
+	t.Parallel()
+	enginetest.Pass(t, "testdata/scaling/to-nothing-and-back")
+}

@@ -1,0 +1,76 @@
+package deployments
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// SingleReplicaRestartParams are the scenario's parameters.
+type SingleReplicaRestartParams struct {
+	workload.Deployment
+	Startup scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
+	Budget  bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
+	Flap    bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
+	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	workload.Serving
+}
+
+// SingleReplicaRestartScenario is single-replica-restart.
+type SingleReplicaRestartScenario struct{}
+
+var _ scenario.Scenario = SingleReplicaRestartScenario{}
+
+func (SingleReplicaRestartScenario) Name() string { return "single-replica-restart" }
+
+func (SingleReplicaRestartScenario) Summary() string {
+	return "restart a Deployment of one pod: is there an instant without an available pod, and for how long?"
+}
+
+// Needs a script's hand on readiness only for what no program does by itself.
+func (SingleReplicaRestartScenario) Needs(params any) cluster.Capabilities {
+	if params.(*SingleReplicaRestartParams).Flap {
+		return cluster.Capabilities{cluster.ScriptedReadiness}
+	}
+	return cluster.Capabilities{cluster.StartupTime}
+}
+
+func (SingleReplicaRestartScenario) Guards() map[string]string {
+	names := workload.RequestGuardNames()
+	names[workload.Gap] = workload.GapSentence
+	return names
+}
+
+func (SingleReplicaRestartScenario) Components(cluster.Capabilities) []string { return nil }
+
+func (SingleReplicaRestartScenario) Defaults() any {
+	return &SingleReplicaRestartParams{Deployment: workload.DefaultDeployment(1), Startup: scenario.Duration(2 * time.Second), Quiet: workload.Quiet, Serving: workload.DefaultServing()}
+}
+
+// flapTime is how long a flapping pod is ready, and then is not.
+const flapTime = time.Second
+
+func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error {
+	p := params.(*SingleReplicaRestartParams)
+	if p.Replicas != 1 {
+		return scenario.Refuse("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
+	}
+	if p.Flap && p.MinReadySeconds < 3 {
+		return scenario.Refuse("flap", "a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds", p.MinReadySeconds, flapTime)
+	}
+	if err := p.Serving.Check(p.Deployment); err != nil {
+		return err
+	}
+	return p.Deployment.Check()
+}
+
+func (SingleReplicaRestartScenario) Expected(params any) time.Duration {
+	p := params.(*SingleReplicaRestartParams)
+	total := 5*time.Second + p.Startup.Std() + 2*time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + p.Quiet.Std()
+	if p.Flap {
+		total += 2 * flapTime
+	}
+	return total
+}

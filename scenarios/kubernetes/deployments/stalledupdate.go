@@ -1,0 +1,67 @@
+package deployments
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// StalledUpdateParams are the scenario's parameters.
+type StalledUpdateParams struct {
+	workload.Deployment
+	Ready      int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
+	NoRollback scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
+	Quiet      scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+}
+
+// StalledUpdateScenario is stalled-update.
+type StalledUpdateScenario struct{}
+
+var (
+	_ scenario.Scenario  = StalledUpdateScenario{}
+	_ scenario.Exclusive = StalledUpdateScenario{}
+)
+
+func (StalledUpdateScenario) Name() string { return "stalled-update" }
+
+func (StalledUpdateScenario) Summary() string {
+	return "update to pods that never become ready: where does it stop, when is it reported, what does undo do?"
+}
+
+func (StalledUpdateScenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (StalledUpdateScenario) Guards() map[string]string { return workload.GuardNames() }
+
+func (StalledUpdateScenario) Components(cluster.Capabilities) []string { return nil }
+
+func (StalledUpdateScenario) Defaults() any {
+	d := workload.DefaultDeployment(10)
+	d.ProgressDeadlineSeconds = 10
+	return &StalledUpdateParams{Deployment: d, NoRollback: scenario.Duration(10 * time.Second), Quiet: workload.Quiet}
+}
+
+func (StalledUpdateScenario) Check(params any, _ map[string]string) error {
+	p := params.(*StalledUpdateParams)
+	if p.Replicas == 0 {
+		return scenario.Refuse("replicas", "an update without pods does not stall, expected at least 1")
+	}
+	if p.Ready >= p.Replicas {
+		return scenario.Refuse("ready", "%d pods of %d make the update complete, expected fewer", p.Ready, p.Replicas)
+	}
+	return p.Deployment.Check()
+}
+
+// Exclusive says so for large Deployments.
+func (StalledUpdateScenario) Exclusive(params any) bool {
+	return workload.Crowd(params.(*StalledUpdateParams).Replicas)
+}
+
+func (StalledUpdateScenario) Expected(params any) time.Duration {
+	p := params.(*StalledUpdateParams)
+	deadline := time.Duration(p.ProgressDeadlineSeconds) * time.Second
+	return 10*time.Second + workload.PodTime(2*p.Replicas) + deadline + p.NoRollback.Std() + p.Linger.Std() + p.Quiet.Std()
+}

@@ -1,0 +1,151 @@
+package eviction
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// SharedBudgetParams are the scenario's parameters.
+type SharedBudgetParams struct {
+	Sets         int `json:"sets" min:"1" max:"10" doc:"StatefulSets whose pods the budget selects"`
+	Replicas     int `json:"replicas" min:"1" max:"10" doc:"replicas of each"`
+	MinAvailable int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the budget"`
+}
+
+// SharedBudgetScenario is shared-budget.
+type SharedBudgetScenario struct{}
+
+func (SharedBudgetScenario) Name() string { return "shared-budget" }
+
+func (SharedBudgetScenario) Summary() string {
+	return "update several StatefulSets under one PodDisruptionBudget: does it hold them back, and what does a drain get meanwhile?"
+}
+
+func (SharedBudgetScenario) Needs(any) cluster.Capabilities {
+	return cluster.Capabilities{cluster.ScriptedReadiness}
+}
+
+func (SharedBudgetScenario) Components(cluster.Capabilities) []string { return nil }
+
+func (SharedBudgetScenario) Defaults() any {
+	return &SharedBudgetParams{Sets: 2, Replicas: 1, MinAvailable: 1}
+}
+
+func (SharedBudgetScenario) Check(params any, _ map[string]string) error {
+	if p := params.(*SharedBudgetParams); p.MinAvailable > p.pods() {
+		return scenario.Refuse("minAvailable", "%d is more than the %d pods that there are", p.MinAvailable, p.pods())
+	}
+	return nil
+}
+
+func (SharedBudgetScenario) Expected(params any) time.Duration {
+	return 6*time.Second + time.Duration(params.(*SharedBudgetParams).Replicas)*time.Second
+}
+
+func (p *SharedBudgetParams) pods() int { return p.Sets * p.Replicas }
+
+// StepEvictDuringUpdate comes while the first new pod of each set runs and is not ready.
+const StepEvictDuringUpdate = "evict a pod"
+
+// sharedBudgetScript is a run under way.
+type sharedBudgetScript struct {
+	*SharedBudgetParams
+	*driver.Stage
+}
+
+// Script updates all sets, asks for an eviction half way, and lets the updates end.
+func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
+	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulScript{Stage: st}
+	return workload.InOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update), w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
+}
+
+func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.Name, 'a'+i) }
+
+// apply applies the manifests of all sets at a version.
+func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
+	for i := range s.Sets {
+		set, err := workload.DefaultStatefulSet(s.Replicas).StatefulSet(s.Namespace, version)
+		if err != nil {
+			return err
+		}
+		set.Name = statefulSetName(i)
+		set.Spec.Selector.MatchLabels["set"], set.Spec.Template.Labels["set"] = set.Name, set.Name
+		if version == workload.V1 {
+			err = s.Client.Create(ctx, set)
+		} else {
+			err = s.Client.Patch(ctx, set, client.Merge)
+		}
+		if err != nil {
+			return fmt.Errorf("applying %s: %w", set.Name, err)
+		}
+	}
+	return nil
+}
+
+// await waits until each set's pod of an ordinal runs at a version, and the budget counts so
+// many healthy ones among all.
+func (s sharedBudgetScript) await(ctx context.Context, ordinal int, version string, healthy int) error {
+	for i := range s.Sets {
+		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
+		err := s.Until(ctx, name+" at "+version, workload.Pods, workload.SetUpLimit, func(v *series.View) bool {
+			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if err := s.Still(ctx, workload.Pods, time.Second, workload.SetUpLimit); err != nil {
+		return err
+	}
+	return s.Until(ctx, fmt.Sprintf("a budget with %d healthy pods", healthy), workload.Budgets, workload.SetUpLimit, func(v *series.View) bool {
+		return workload.Observed(v) && v.Status.CurrentHealthy == healthy
+	})
+}
+
+func (s sharedBudgetScript) deploy(ctx context.Context) error {
+	s.Readiness.Open(workload.V1)
+	if err := errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.Budget(s.Namespace, intstr.FromInt(s.MinAvailable)))); err != nil {
+		return err
+	}
+	if err := s.await(ctx, s.Replicas-1, workload.V1, s.pods()); err != nil {
+		return fmt.Errorf("the set-up failed: %v", err)
+	}
+	return nil
+}
+
+func (s sharedBudgetScript) update(ctx context.Context) error {
+	if err := s.apply(ctx, workload.V2); err != nil {
+		return err
+	}
+	return s.await(ctx, s.Replicas-1, workload.V2, s.pods()-s.Sets)
+}
+
+// evict asks as `kubectl drain --dry-run=server` does: the same answer, and what is missing is the update's doing alone.
+func (s sharedBudgetScript) evict(ctx context.Context) error {
+	err := s.Kube.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"}, DeleteOptions: &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}},
+	})
+	if _, answered := errors.AsType[*apierrors.StatusError](err); answered {
+		return nil
+	}
+	return err
+}
+
+func (s sharedBudgetScript) settle(ctx context.Context) error {
+	s.Readiness.Open(workload.V2)
+	return s.await(ctx, 0, workload.V2, s.pods())
+}

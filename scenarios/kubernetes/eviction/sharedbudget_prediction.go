@@ -1,0 +1,78 @@
+package eviction
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/disruption"
+	"reckon.dev/reckon/harness/model/intorpercent"
+	"reckon.dev/reckon/harness/model/statefulset"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// Series of this scenario. Short is its guard too.
+const (
+	DryRunStatusCode      = "answer"
+	PodsBelowMinAvailable = "short"
+)
+
+// Guards says what the guard limits.
+func (SharedBudgetScenario) Guards() map[string]string {
+	return map[string]string{PodsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none"}
+}
+
+// halfWay is the budget while the last pod of each set is not ready, and its answer about the first pod.
+func (p *SharedBudgetParams) halfWay(rules disruption.Rules) (disruption.Status, disruption.Answer) {
+	var pods []disruption.Pod
+	for i := range p.pods() {
+		pods = append(pods, disruption.Pod{Name: fmt.Sprint(i), Phase: disruption.Running, Ready: (i+1)%p.Replicas != 0})
+	}
+	budget := disruption.Budget{Name: workload.Name, MinAvailable: &intorpercent.Share{Value: p.MinAvailable}}
+	status := budget.Sync(disruption.Status{}, pods, nil, 0)
+	answer, _ := rules.Evict(disruption.Request{Pod: pods[0], Guards: []disruption.Guard{{Budget: budget, Status: status}}, DryRun: true})
+	return status, answer
+}
+
+// Predict lets each set replace one pod at a time, and asks the budget.
+func (s SharedBudgetScenario) Predict(in scenario.Input) (judge.Prediction, error) {
+	p := in.Params.(*SharedBudgetParams)
+	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
+	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
+	status, answer := p.halfWay(rules)
+	least, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdate))}
+	drilled, asking := series.Window{From: workload.StepUpdate, To: workload.StepSettle}, series.Window{From: StepEvictDuringUpdate, To: StepEvictDuringUpdate}
+	out := judge.Prediction{
+		Model: "disruption " + rules.Group(), Definitions: p.definitions(),
+		Claims: []judge.Claim{
+			{ID: "floor", Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
+				Check: judge.Bound{Of: workload.Ready, Extreme: judge.Least, Low: least, High: least, Unit: "pods", Window: drilled}},
+			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts", Basis: []string{rules.Basis(disruption.RuleAllowed)},
+				Check: judge.Final{Of: workload.Allowed, Want: series.Number(float64(status.DisruptionsAllowed)), Window: asking}},
+			{ID: "answer", Sentence: "the answer to an eviction meanwhile", Basis: []string{rules.Basis(disruption.RuleIfHealthy), rules.Basis(disruption.RuleSpent)},
+				Check: judge.Sequence{Of: DryRunStatusCode, Want: judge.Numbers(answer.Code), Window: asking}},
+			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
+				Check: judge.Final{Of: workload.ReadyOf(workload.V2), Want: series.Number(float64(p.pods())), Window: drilled}},
+		},
+		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: s.Guards()[PodsBelowMinAvailable], Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable], Expected: new(p.short([]float64{least})), Window: drilled}},
+		Chart: judge.Chart{Window: drilled, Marks: []string{DryRunStatusCode}, Panels: []judge.Panel{
+			{Title: "pods under the budget", Unit: "pods", Lines: []judge.Line{{Series: workload.Ready, Label: "ready"}, {Series: workload.Allowed, Label: "may be evicted"}}},
+		}},
+	}
+	return out, nil
+}
+
+func (p *SharedBudgetParams) short(ready []float64) float64 {
+	return max(0, float64(p.MinAvailable)-ready[0])
+}
+
+func (p *SharedBudgetParams) definitions() []series.Definition {
+	return append(slices.Concat(workload.StatefulDefinitions(0, nil, workload.V2), workload.BudgetDefinitions()),
+		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Doc: "ready pods that are missing below minAvailable", Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: p.short}},
+		series.Definition{Name: DryRunStatusCode, Doc: "code of the answer to an eviction", Call: &series.FromCall{
+			Resource: "pods/eviction", Value: func(c *recording.Call) (series.Value, bool) { return series.Number(float64(c.Code)), c.Code != 0 },
+		}})
+}
