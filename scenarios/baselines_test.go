@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,11 +20,11 @@ import (
 
 var update = flag.Bool("update", false, "write the verdicts that today's models give")
 
-// misses are the recordings that are not as their model says, with the claims that do
-// not hold. Their scenarios' pages say why.
+// misses returns the recordings that differ from their prediction, with the claims that do not
+// hold. The scenarios' pages explain why.
 func misses() map[string][]string {
 	return map[string][]string{
-		"istiod-kind/istiod-restart-the-chart-s-surge-4": {"reconnects"}, // the networks of pods went at once
+		"istiod-kind/istiod-restart-the-chart-s-surge-4": {"reconnects"}, // the pods lost their network at once
 	}
 }
 
@@ -49,10 +50,10 @@ func wantNoDifference(t *testing.T, run report.Run) {
 		t.Fatalf("compared with itself: %d cells, %v", len(got.Cells), err)
 	}
 	c := got.Cells[0]
-	if run.Verdict.Scenario == (kubernetesupgrade.Scenario{}).Name() { // it replaces the API server, which cuts every watch
+	if run.Verdict.Scenario == (kubernetesupgrade.Scenario{}).Name() { // replacing the API server interrupts every watch
 		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Kind == compare.Transition })
 	}
-	if run.Verdict.Outcome == judge.Undecided { // which a comparison tells as unsure
+	if run.Verdict.Outcome == judge.Undecided { // a comparison reports such claims as unsure
 		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Varied) bool { return v.Unsure })
 	}
 	if len(c.Differences)+len(c.Unsettled)+len(c.Varies) > 0 {
@@ -60,13 +61,47 @@ func wantNoDifference(t *testing.T, run report.Run) {
 	}
 }
 
-// TestBaselines judges the recordings of real controllers again: the verdict
-// must be, byte for byte, the one that the run gave, and a pass but for the misses.
-// None may differ from itself.
+// expectedFile has one row for each recording. It holds no prose, so that rewording a claim does
+// not change it.
+const expectedFile = baselines + "expected.tsv"
+
+// resultRow returns a recording's row of expectedFile.
+func resultRow(name string, v judge.Verdict) string {
+	mark := func(s judge.Status) string {
+		if s == judge.Held {
+			return ""
+		}
+		return ":" + string(s)
+	}
+	var claims, guards []string
+	for _, c := range v.Claims {
+		claims = append(claims, c.ID+mark(c.Status))
+	}
+	for _, g := range v.Guards {
+		worst := ""
+		if g.Worst != nil {
+			worst = fmt.Sprintf("=%.6g", *g.Worst)
+		}
+		guards = append(guards, g.ID+worst+mark(g.Status))
+	}
+	return strings.Join([]string{name, string(v.Outcome), strings.Join(claims, " "), strings.Join(guards, " ")}, "\t")
+}
+
+// TestBaselines judges the recordings of real controllers again and compares the results with
+// expectedFile. With -update it rewrites the verdict of each recording whose result has changed.
 func TestBaselines(t *testing.T) {
 	recordings, err := filepath.Glob(baselines + "*/*/" + engine.RecordingFile)
 	if err != nil || len(recordings) == 0 {
 		t.Fatalf("no baselines: %v", err)
+	}
+	table, err := os.ReadFile(expectedFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expected := map[string]string{}
+	for row := range strings.SplitSeq(string(table), "\n") {
+		name, _, _ := strings.Cut(row, "\t")
+		expected[name] = row
 	}
 	if !*update {
 		recordings = enginetest.Sample(recordings)
@@ -84,22 +119,48 @@ func TestBaselines(t *testing.T) {
 				t.Errorf("outcome %s, not held %v, want %v: %v", run.Verdict.Outcome, off, want, run.Verdict.Reasons)
 			}
 			wantNoDifference(t, run)
-			var got bytes.Buffer
-			if err := report.JSON(&got, run.Verdict); err != nil {
+			got := resultRow(name, run.Verdict)
+			if got == expected[name] {
+				return
+			}
+			if !*update {
+				t.Fatalf("the result has changed; if that is intended, run `make expected-results`\n got: %s\nwant: %s", got, expected[name])
+			}
+			var verdict bytes.Buffer
+			if err := report.JSON(&verdict, run.Verdict); err != nil {
 				t.Fatal(err)
 			}
-			if *update {
-				if err := os.WriteFile(dir.File(engine.VerdictFile), got.Bytes(), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			want, err := os.ReadFile(dir.File(engine.VerdictFile))
-			if err != nil {
+			if err := os.WriteFile(dir.File(engine.VerdictFile), verdict.Bytes(), 0o644); err != nil {
 				t.Fatal(err)
-			}
-			if !bytes.Equal(got.Bytes(), want) {
-				t.Errorf("the verdict differs from %s; if that is intended, run with -update and read the diff", dir.File(engine.VerdictFile))
 			}
 		})
+	}
+}
+
+// TestExpectedResults checks that expectedFile agrees with the stored verdicts, from which the
+// pages in results are generated.
+func TestExpectedResults(t *testing.T) {
+	t.Parallel()
+	rows := []string{"recording\toutcome\tclaims (held unless marked)\tguards (worst value; held unless marked)"}
+	for _, r := range committed(t) {
+		rows = append(rows, resultRow(strings.TrimPrefix(r.Dir, "baselines/"), r.Verdict))
+	}
+	wantCurrent(t, expectedFile, []byte(strings.Join(rows, "\n")+"\n"))
+}
+
+// TestMakefileRenewsEveryRecordedDrill checks that `make baselines` runs each drill with recordings.
+func TestMakefileRenewsEveryRecordedDrill(t *testing.T) {
+	t.Parallel()
+	makefile, err := os.ReadFile("../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, targets, _ := strings.Cut(string(makefile), "\nbaselines:")
+	words := strings.Fields(strings.ReplaceAll(targets, ";", " "))
+	for _, r := range committed(t) {
+		if drill := filepath.Base(filepath.Dir(r.Dir)); !slices.Contains(words, drill) {
+			t.Errorf("make baselines does not run %s", drill)
+			words = append(words, drill)
+		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/pages/catalogue"
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
@@ -86,8 +88,8 @@ func wantCurrent(t *testing.T, page string, got []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got, want) {
-		t.Errorf("%s is stale: `make track-record` writes it anew", page)
+	if diff := cmp.Diff(string(want), string(got)); diff != "" {
+		t.Errorf("%s is stale; `make track-record` regenerates it (-want +got):\n%s", page, diff)
 	}
 }
 

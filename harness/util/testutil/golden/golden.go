@@ -1,18 +1,19 @@
-// Package golden compares what a test made with a file in testdata. With the
-// flag -update the file is written anew, to be read as a diff.
+// Package golden compares a test's output with a file in testdata. The flag -update rewrites the
+// file.
 package golden
 
 import (
-	"bytes"
 	"flag"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// Check compares got with the file testdata/name, byte by byte.
+// Check compares got with the file testdata/name and prints a diff if they differ.
 func Check(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
@@ -29,7 +30,7 @@ func Check(t *testing.T, name string, got []byte) {
 	if err != nil {
 		t.Fatalf("%v (run the test with -update to write it)", err)
 	}
-	if !bytes.Equal(got, want) {
-		t.Errorf("%s differs; run with -update and read the diff. Got:\n%s", path, got)
+	if diff := cmp.Diff(string(want), string(got)); diff != "" {
+		t.Errorf("%s differs; if that is intended, run with -update (-want +got):\n%s", path, diff)
 	}
 }

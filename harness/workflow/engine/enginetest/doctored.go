@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
@@ -67,14 +68,16 @@ func AlterBreaks(t *testing.T, name, dir string, alter func(*Tape), claim string
 	})
 }
 
-// Sample is a fourth of the recordings, and all of them in the wide tier.
-// Neighbours are one cell on five releases, so that each release has its turn.
+// Sample returns every fourth recording, or all of them in the wide tier. Neighbours are one cell
+// on five releases, so the sample covers every release. The Makefile sets RECKON_TEST_SAMPLE to the
+// number of commits, so that consecutive commits judge different quarters.
 func Sample(recordings []string) []string {
 	if tier.Wide.Wanted() {
 		return recordings
 	}
 	var out []string
-	for i := 0; i < len(recordings); i += 4 {
+	offset, _ := strconv.Atoi(os.Getenv("RECKON_TEST_SAMPLE")) // 0 if unset
+	for i := offset % max(1, min(4, len(recordings))); i < len(recordings); i += 4 {
 		out = append(out, recordings[i])
 	}
 	return out
