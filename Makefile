@@ -7,7 +7,7 @@ CLI := reckon.dev/reckon/harness/cli
 STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' --long --always --dirty --abbrev=12 2>/dev/null) -X $(CLI).revisionTime=$(shell git log -1 --format=%ct 2>/dev/null)
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # As components are built: so all of it shares what the compiler has cached.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -52,6 +52,9 @@ kind-node: build
 # Not vetted here: that is lint's, and would look through every dependency anew.
 # Property tests draw the same cases everywhere; RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
+# Selects the quarter of the recordings that is judged again; 0 to 3 repeats a selection.
+RECKON_TEST_SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null)
+export RECKON_TEST_SAMPLE
 TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
@@ -62,6 +65,11 @@ test: components
 
 test-wide: TIER = wide
 test-wide: test
+
+# Judges every recording again. It needs no cluster.
+test-recordings: TIER = wide
+test-recordings:
+	$(SHARED) $(TEST) -short ./scenarios/... ./harness/workflow/importer
 
 # 200 random scripts on a real controller, which takes 45 minutes on two cores.
 RANDOM_ON ?= v1.10.1
@@ -121,8 +129,13 @@ pages:
 # Pages that are made of committed recordings: catalogue, track record, gates, and the
 # list of the recordings.
 track-record:
-	$(SHARED) $(TEST) ./scenarios -run 'TestTrackRecord|TestCatalogue|TestBaselinesPage' -update
+	$(SHARED) $(TEST) ./scenarios -run 'TestTrackRecord|TestCatalogue|TestBaselinesPage|TestExpectedResults' -update
 	$(SHARED) $(TEST) ./harness/cli -run TestGatePages -update
+
+# After an intended change of a model: judges all recordings and stores the results that changed.
+expected-results:
+	$(SHARED) $(TEST) ./scenarios -run 'TestBaselines$$' -update
+	$(MAKE) track-record
 
 # What real controllers did, as committed below results/baselines (its README says how it is
 # renewed). A run that answers as the committed one does leaves that alone.
@@ -133,6 +146,7 @@ baselines-rollouts: build
 	rm -rf bin/baselines
 	for drill in rollback-versions rollback-controls rollouts-noop rollouts-reports rollouts-moves rollouts-catalogue-a rollouts-catalogue-b; do \
 	  $(RECKON) run $$drill --parallel 4 --results bin/baselines || exit 1; done
+	$(RECKON) run rollouts-mid-flight --results bin/baselines
 	$(KEEP)
 
 # These compare Kubernetes versions (results/kubernetes.yaml). All others run on the default.
@@ -141,14 +155,15 @@ baselines-kubernetes: build
 	for version in v1.37.2 v1.34.2; do \
 	  for drill in single-replica-restart deployments revisions statefulsets evictions autoscaled-update; do \
 	    $(RECKON) run $$drill --kubernetes $$version --results bin/baselines || exit 1; done; done
-	$(RECKON) run applies --results bin/baselines
+	for drill in applies kubernetes-upgrade; do \
+	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 
 # Real istiods and their proxies, whose times are those of the machine: more than an
 # hour, alone on it, and as root for the limits on their CPU.
 baselines-istiod: build
 	rm -rf bin/baselines
-	for drill in istiod istiod-incident istiod-throttle istiod-cost; do \
+	for drill in istiod istiod-incident istiod-throttle istiod-cost istiod-ways; do \
 	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 

@@ -32,13 +32,13 @@ var framework = []string{"github.com/onsi/ginkgo", "github.com/onsi/gomega", "te
 
 // pkg is what `go list` says about one package of the module.
 type pkg struct {
-	ImportPath, Dir                                   string
+	ImportPath, Dir, Doc                              string
 	GoFiles, Imports, TestImports, XTestImports, Deps []string
 }
 
 // packages lists the module once.
 var packages = sync.OnceValues(func() (map[string]pkg, error) {
-	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,GoFiles,Imports,TestImports,XTestImports,Deps", "./...")
+	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Doc,GoFiles,Imports,TestImports,XTestImports,Deps", "./...")
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stderr = "..", &stderr
 	out, err := cmd.Output()
@@ -107,7 +107,7 @@ func TestPurePackagesReachNoCluster(t *testing.T) {
 // for a question that they ask of it (helm.sh/helm/v4/internal/version, v4.3.2).
 func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 	t.Parallel()
-	imports := importsBelow(t, "./engine")
+	imports := importsBelow(t, "./workflow/engine")
 	seen := map[string]bool{}
 	var visit func(path string)
 	visit = func(path string) {

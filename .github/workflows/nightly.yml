@@ -61,3 +61,18 @@ jobs:
           results/nightly
           !results/nightly/runs/latest
         retention-days: 30
+  # The checks that take too long for a pull request.
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-recordings, test-race]
+    steps:
+    - uses: actions/checkout@v7
+    - uses: actions/setup-go@v7
+      with:
+        go-version: '1.26.x'
+        check-latest: true
+    - run: make ${{ matrix.target }}

@@ -1,0 +1,2 @@
+// Package testutil groups helpers that only tests import.
+package testutil

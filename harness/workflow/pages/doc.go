@@ -1,0 +1,3 @@
+// Package pages groups the generators of the pages in the results directory, which summarize the
+// committed recordings.
+package pages
