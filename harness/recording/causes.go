@@ -1,6 +1,6 @@
 package recording
 
-// Causes are all causes of failures, in the order of their declaration.
+// Causes returns all request failure causes in declaration order.
 func Causes() []Cause {
 	return []Cause{Overloaded, Injected, NoEndpoint, Refused, Reset, TimedOut, NoRoute, ClientRace, ClientLimit, Other}
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Errors of a recording that must not be judged.
+// Errors for recordings that are invalid and must not be evaluated.
 var (
 	ErrFormat = errors.New("not a recording of format " + Format)
-	// ErrCut: no trailer, so the file ends before the recorder did.
+	// ErrTruncated means that the file ends without a trailer.
 	ErrCut = errors.New("the recording was cut: it has no trailer")
-	// ErrEdited: the trailer's counts or digest do not fit the lines.
+	// ErrEdited means that the trailer's counts or digest do not match the content.
 	ErrEdited = errors.New("the recording was edited: its digest does not match")
 )
 
-// maxLine bounds one line; an API object is at most 1.5 MiB in etcd.
+// maxLine is the maximum line length in bytes. etcd limits an API object to 1.5 MiB.
 const maxLine = 16 << 20
 
 // A small compressed file can expand without bound, so the reader limits what it decompresses.
@@ -38,7 +38,7 @@ const (
 // ErrTooLarge is returned for a recording that exceeds the reader's limits.
 var ErrTooLarge = fmt.Errorf("the recording exceeds the limit of %d records or %d GiB uncompressed", maxFacts, maxBytes>>30)
 
-// otherFormat is of a recording that another version of reckon made.
+// unknownFormatError reports a recording that another version of reckon wrote.
 type otherFormat struct{ format string }
 
 func (e *otherFormat) Error() string {
@@ -50,10 +50,10 @@ func (e *otherFormat) Error() string {
 
 func (*otherFormat) Unwrap() error { return ErrFormat }
 
-// family is what the names of all formats begin with.
+// formatPrefix is the common prefix of all format versions.
 const family = "reckon/recording/v"
 
-// Reader reads a recording fact by fact, in memory bounded by one line.
+// Reader reads a recording one record at a time and holds only one line in memory.
 type Reader struct {
 	Header  Header
 	trailer *Trailer
@@ -82,8 +82,8 @@ func NewReader(r io.Reader) (*Reader, error) {
 
 var options = []zstd.DOption{zstd.WithDecoderMaxMemory(256 << 20), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true)}
 
-// decompressors are those of headers, kept for the next one: nine tenths of what it takes
-// to read a header is the memory of a new one.
+// decompressors pools zstd decoders for ReadHeader. Allocating a decoder is 90 % of the cost of
+// reading a header.
 var decompressors = sync.Pool{New: func() any {
 	zr, err := zstd.NewReader(nil, options...)
 	if err != nil {
@@ -92,7 +92,7 @@ var decompressors = sync.Pool{New: func() any {
 	return zr
 }}
 
-// ReadHeader reads the header and no more, with the errors of NewReader.
+// ReadHeader reads only the header. It returns the same errors as NewReader.
 func ReadHeader(r io.Reader) (Header, error) {
 	zr := decompressors.Get().(*zstd.Decoder)
 	defer func() {
@@ -131,9 +131,8 @@ func begin(zr *zstd.Decoder) (*Reader, error) {
 // Close releases the decompressor. It does not close the underlying reader.
 func (r *Reader) Close() { r.zr.Close() }
 
-// Next returns the next fact. At the end it returns io.EOF, but only after the
-// trailer was checked: a recording that was cut ends in ErrCut, one that was
-// changed in ErrEdited.
+// Next returns the next record. It returns io.EOF after it has verified the trailer, ErrTruncated
+// if the trailer is missing, and ErrEdited if the content was modified.
 func (r *Reader) Next() (Fact, error) {
 	text, err := r.next()
 	switch {
@@ -175,9 +174,9 @@ func (r *Reader) end(t Trailer) error {
 	return io.EOF
 }
 
-// object reads the line of an object as the writer writes it, body last. It
-// returns false for any other line. Bodies are most of a recording: here they
-// are scanned once, where encoding/json scans them three times.
+// parseObjectLine is the fast path for an object record in the layout that Writer produces, with
+// the body last. It returns false for any other line. Bodies are most of a recording; this scans
+// them once, where encoding/json scans them three times.
 func (r *Reader) object(text []byte, l *line) bool {
 	head, body, ok := bytes.Cut(text, []byte(`,"body":`))
 	if !ok {
@@ -201,7 +200,7 @@ func (r *Reader) object(text []byte, l *line) bool {
 	return !h.failed && len(h.rest) == 0
 }
 
-// cursor reads text of a known form. What is not of the form makes it fail.
+// cursor parses text with a fixed layout and sets failed on any mismatch.
 type cursor struct {
 	rest   []byte
 	failed bool
@@ -212,8 +211,8 @@ func (c *cursor) skip(form string) {
 	c.rest, c.failed = rest, c.failed || !ok
 }
 
-// text reads a string that is written as it is meant, after a form that ends
-// with its quote.
+// text skips the prefix form, which ends with the opening quote, and reads an ASCII string without
+// escapes.
 func (c *cursor) text(form string) string {
 	c.skip(form)
 	for i, b := range c.rest {
@@ -231,7 +230,7 @@ func (c *cursor) text(form string) string {
 	return ""
 }
 
-// number reads a natural number after a form.
+// number skips the prefix form and reads a non-negative integer.
 func (c *cursor) number(form string) uint64 {
 	c.skip(form)
 	end := 0

@@ -1,11 +1,9 @@
-// Package recording is the file format of a run: everything that was observed,
-// in order of receipt, on one monotonic clock. A recording holds enough to
-// judge the run again, years later, without a cluster.
+// Package recording defines the file format of a run: every observation, in order of receipt, on
+// one monotonic clock. A recording holds enough to evaluate the run again without a cluster.
 //
-// The file is zstd-compressed lines of JSON: one header, then facts, then one
-// trailer with the counts, the end and a digest over all of it, so that a
-// file that was cut or edited is known as such. The package is pure: it knows
-// io.Reader and io.Writer, and no cluster.
+// The file is zstd-compressed JSON lines: a header, the records, and a trailer. The trailer holds
+// counts, the end time and a digest, so truncated or edited files are detected. The package uses
+// only io.Reader and io.Writer and never contacts a cluster.
 package recording
 
 import (
@@ -13,10 +11,11 @@ import (
 	"time"
 )
 
-// Format names the version of the file format. A reader refuses any other.
+// Format is the version of the file format. Reader rejects all other versions.
 const Format = "reckon/recording/v1"
 
-// Header is the first line of a recording: what was run, with what, where.
+// Header is the first line of a recording. It identifies the drill, the component versions and the
+// cluster.
 type Header struct {
 	Format     string          `json:"format"`
 	RunID      string          `json:"runID"`
@@ -28,18 +27,19 @@ type Header struct {
 	Params     json.RawMessage `json:"params"`
 	// Guards are the drill's safety limits by name.
 	Guards map[string]float64 `json:"guards,omitempty"`
-	// Gate says what decides the outcome: "claims" and "guards" to "fail" or "report".
+	// Gate maps "claims" and "guards" to "fail" or "report", which selects whether they affect the
+	// outcome.
 	Gate       map[string]string `json:"gate,omitempty"`
 	Components []Component       `json:"components"`
 	Cluster    Cluster           `json:"cluster"`
-	// Base is the wall time at t = 0. Facts carry monotonic offsets from it.
+	// Base is the wall-clock time at t = 0. Records carry monotonic offsets from it.
 	Base   time.Time `json:"base"`
 	Reckon string    `json:"reckon"`
 }
 
-// ModelVersions are the versions that models are asked for, by component: that
-// of a release, or for a directory the release that it is said to be based on. Of one that
-// another version took the place of it is the first.
+// ModelVersions returns, by component, the release that the models should simulate. For a build
+// from a directory this is its declared base release. If a component was upgraded during the run,
+// the first version is returned.
 func (h Header) ModelVersions() map[string]string {
 	out := map[string]string{}
 	for _, c := range h.Components {
@@ -54,38 +54,38 @@ func (h Header) ModelVersions() map[string]string {
 	return out
 }
 
-// Component is a real program that took part, by version and binary digest.
+// Component identifies a program used in the run by version and binary digest.
 type Component struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	// Base is the release that a directory is said to be based on.
+	// Base is the release that a build from a directory declares as its base.
 	Base string `json:"base,omitempty"`
-	// Source is how the binary was had: "module", "directory", ...
+	// Source is where the binary came from, such as "module" or "directory".
 	Source string `json:"source,omitempty"`
-	// Digests are "sha256:..." by binary name.
+	// Digests maps each binary's name to its digest, "sha256:...".
 	Digests map[string]string `json:"digests,omitempty"`
-	// Edits are changes that we made to the sources before building.
+	// Edits lists the changes that Reckon made to the sources before building.
 	Edits []string `json:"edits,omitempty"`
 }
 
-// Cluster says what the run ran on and how faithful that is.
+// Cluster describes the cluster of the run and how closely it matches a real one.
 type Cluster struct {
 	Provider string `json:"provider"`
 	Fidelity string `json:"fidelity"`
-	// Offers are the capabilities of the provider.
+	// Capabilities lists the features that the cluster provider supports.
 	Offers []string          `json:"offers,omitempty"`
 	Facts  map[string]string `json:"facts,omitempty"`
 }
 
-// Of a run that was made in a pod.
+// Names used by runs that execute inside a pod.
 const (
-	// RanIn is the fact of its cluster that names pod and node.
+	// RanInKey is the key in Cluster.Details that names the pod and node of the run.
 	RanIn = "ran in"
-	// PodSampler is the sampler that is late while the pod gets no processor.
+	// PodSampler is the sampler whose late ticks show that the pod was starved of CPU.
 	PodSampler = "pod"
 )
 
-// Fact is one observation. Exactly one of the pointers is set.
+// Record is one observation. Exactly one of the pointers is set.
 type Fact struct {
 	// T is the receipt time in nanoseconds since Header.Base, monotonic.
 	T      int64   `json:"t"`
@@ -97,42 +97,42 @@ type Fact struct {
 	Gap    *Gap    `json:"gap,omitempty"`
 	Late   *Late   `json:"late,omitempty"`
 	Fault  *Fault  `json:"fault,omitempty"`
-	// Traffic is what a client of the workload saw of one interval's requests.
+	// Traffic holds a load client's request results for one interval.
 	Traffic *Traffic `json:"traffic,omitempty"`
-	// Connection is an event in the life of a proxy's connection to istiod.
+	// Connection is a lifecycle event of a proxy's connection to istiod.
 	Connection *Connection `json:"connection,omitempty"`
-	// Replica is an event in the life of a replica of istiod.
+	// Replica is a lifecycle event of an istiod replica.
 	Replica *Replica `json:"replica,omitempty"`
 }
 
-// At is the receipt time as an offset from the header's base time.
+// At returns the receipt time as an offset from Header.Base.
 func (f *Fact) At() time.Duration { return time.Duration(f.T) }
 
-// Change says what happened to an object.
+// Change is the type of a watch event.
 type Change string
 
 const (
-	// Listed: the object was there when the watch began, or on a re-list.
+	// Listed marks an object returned by the initial list or by a relist.
 	Listed   Change = "listed"
 	Added    Change = "added"
 	Modified Change = "modified"
 	Deleted  Change = "deleted"
 )
 
-// Object is one state of one API object as a watch delivered it.
+// Object is one version of an API object, as delivered by a list or watch.
 type Object struct {
 	Change Change `json:"change"`
-	// Resource is plural.group, "pods" for the core group: "replicasets.apps".
+	// Resource is plural.group, such as "replicasets.apps", or only the plural for the core group.
 	Resource  string `json:"resource"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
-	// RV is metadata.resourceVersion: one etcd, so one order over all kinds.
+	// RV is metadata.resourceVersion. All kinds share one etcd, so it orders objects across kinds.
 	RV uint64 `json:"rv"`
 	// Body is the object without managedFields (pods are trimmed further).
 	Body json.RawMessage `json:"body"`
 }
 
-// Step is the begin or end of one script step.
+// StepEvent marks the start or end of a script step.
 type Step struct {
 	Name string `json:"name"`
 	// Phase is "begin" or "end".
@@ -140,20 +140,19 @@ type Step struct {
 	Error string `json:"error,omitempty"`
 }
 
-// Sample is a measured number: one value of one metric.
+// Sample is one measured value of a metric.
 type Sample struct {
 	Series string            `json:"series"`
 	Labels map[string]string `json:"labels,omitempty"`
 	Value  float64           `json:"value"`
-	// AtNS is when it was measured, in nanoseconds since the base, where that is
-	// not when it was received: a client of the traffic measures in a pod.
+	// AtNS is the measurement time in nanoseconds since Header.Base. It is set only if it differs
+	// from the receipt time, as for a load client in a pod.
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
-// Traffic is what a client of the workload saw of the requests that were due in
-// one interval: every one of them is in Answers or in Failures. Intervals of a
-// client follow each other without a hole; a number missing in Seq is a loss.
-// Each is received when its last request has ended.
+// Traffic holds the results of the requests that a load client scheduled in one interval. Each
+// request is counted in Responses or Failures. A client's intervals are contiguous, so a missing
+// Seq means lost data. The record arrives after the interval's last request has finished.
 type Traffic struct {
 	// Client names the client: "grpc" or "http".
 	Client string `json:"client"`
@@ -161,209 +160,208 @@ type Traffic struct {
 	// FromNS and ToNS bound the interval, in nanoseconds since the base.
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
-	// Due is the number of requests that the schedule had in the interval.
+	// Due is the number of requests scheduled in the interval.
 	Due      int64     `json:"due"`
 	Answers  []Answer  `json:"answers,omitempty"`
 	Failures []Failure `json:"failures,omitempty"`
-	// LateNS is by how much the latest of them was sent after it was due.
+	// LateNS is the maximum delay between a request's scheduled and actual send time.
 	LateNS int64 `json:"lateNS,omitempty"`
-	// Latency counts the answers by their time from when they were due to when
-	// they were there, in microseconds: an HDR histogram of two significant
-	// digits, of which only the buckets that hold any are listed, by their
-	// lowest value.
+	// Latency is a histogram of the time from a request's scheduled start to its response, in
+	// microseconds. It is an HDR histogram with two significant digits. Only non-empty buckets are
+	// listed, by their lowest value.
 	Latency []Bucket `json:"latency,omitempty"`
 }
 
-// Answer is a pod with the number of requests that it answered.
+// PodResponses counts the requests that one pod served successfully.
 type Answer struct {
-	// Version is the template's, from the label reckon.dev/version.
+	// Version is the value of the pod's reckon.dev/version label.
 	Version string `json:"version"`
-	// Hash is the template's: rollouts-pod-template-hash or pod-template-hash.
+	// Hash is the pod's rollouts-pod-template-hash or pod-template-hash label.
 	Hash string `json:"hash,omitempty"`
 	Pod  string `json:"pod"`
 	N    int64  `json:"n"`
 }
 
-// Failure is a cause with the number of requests that failed of it.
+// Failure counts the requests that failed with one cause.
 type Failure struct {
 	Cause Cause `json:"cause"`
-	// Version is that of the pod which refused, where it was one.
+	// Version is the version of the pod that rejected the request, if a pod did.
 	Version string `json:"version,omitempty"`
-	// Target is what the client had chosen (a subset or a Service of the route),
-	// where its error names it.
+	// Target is the subset or Service that the client had picked, if the error names it.
 	Target string `json:"target,omitempty"`
-	// Text is the first error of its kind in the interval.
+	// Text is the first error message of this kind in the interval.
 	Text string `json:"text"`
 	N    int64  `json:"n"`
 }
 
-// Cause is why a request was not answered.
+// Cause is the reason why a request failed.
 type Cause string
 
 const (
-	// Overloaded: a server said that it serves as many requests as it can.
+	// Overloaded means that the server was at its concurrency limit.
 	Overloaded Cause = "overloaded"
-	// Injected: a server failed it because it was told to fail a share.
+	// Injected means that the server was configured to fail a fraction of requests.
 	Injected Cause = "injected"
-	// NoEndpoint: the route led to a version without a ready pod.
+	// NoEndpoint means that the request was routed to a version with no ready pod.
 	NoEndpoint Cause = "no-endpoint"
-	// Refused: nothing listened at the endpoint.
+	// Refused means that nothing was listening at the endpoint.
 	Refused Cause = "refused"
-	// Reset: the connection ended before the answer.
+	// Reset means that the connection closed before the response arrived.
 	Reset Cause = "reset"
-	// TimedOut: no answer within the client's time limit.
+	// TimedOut means that no response arrived within the client's timeout.
 	TimedOut Cause = "timed-out"
-	// NoRoute: the client knew no route.
+	// NoRoute means that the client had no route for the request.
 	NoRoute Cause = "no-route"
-	// ClientRace: grpc-go chose a cluster that its balancer did not know yet. It is
-	// the client's own fault, never the controller's.
+	// ClientRace means that grpc-go picked a cluster that its balancer did not know yet. This is a
+	// client fault, never the controller's.
 	ClientRace Cause = "client-race"
-	// ClientLimit: the client's circuit breaker, or a want of ports or files.
+	// ClientLimit means that the client hit its circuit breaker or ran out of ports or file
+	// descriptors.
 	ClientLimit Cause = "client-limit"
-	// Other is anything else; Text says what.
+	// OtherCause covers all remaining failures. Failure.Text has the error.
 	Other Cause = "other"
 )
 
-// Bucket is a count of a histogram.
+// Bucket is one latency histogram bucket: its lowest value in microseconds and its count.
 type Bucket struct {
 	US int64 `json:"us"`
 	N  int64 `json:"n"`
 }
 
-// Connection is an event in the life of a proxy's connection to istiod, as the
-// proxy saw it. A proxy has one connection at a time.
+// Connection is a lifecycle event of a proxy's connection to istiod, as observed by the proxy. A
+// proxy has one connection at a time.
 type Connection struct {
 	Event ConnectionEvent `json:"event"`
-	// Proxy names the proxy; it is the same over all its connections.
+	// Proxy is the proxy's name, which stays the same across reconnects.
 	Proxy string `json:"proxy"`
-	// Replica is the one that answered, by its own account. A refusal may have none.
+	// Replica is the name that the istiod replica reported. It may be empty for a rejected attempt.
 	Replica string `json:"replica,omitempty"`
-	// AtNS is when it happened, in nanoseconds since the base.
+	// AtNS is the event time in nanoseconds since Header.Base.
 	AtNS int64 `json:"atNS"`
-	// AgeNS is the age of the connection then: since its stream's first answer.
+	// AgeNS is the time since the first response on the connection's stream.
 	AgeNS int64 `json:"ageNS,omitempty"`
-	// TookNS is how long the attempt took that ends with Connected or Rejected, and
-	// AcceptedNS how much of that was over when the server accepted the connection; the
-	// rest is for the server to admit the stream. 0 where that was not seen.
+	// TookNS is the duration of the attempt that ended in Connected or Rejected. AcceptedNS is the
+	// part until the server accepted the connection; the rest is stream admission. Both are 0 if
+	// not observed.
 	TookNS     int64 `json:"tookNS,omitempty"`
 	AcceptedNS int64 `json:"acceptedNS,omitempty"`
-	// Code is that of gRPC, by name, of a connection that was closed or refused.
-	// It is empty where the proxy itself closed it.
+	// Code is the gRPC status code name of a closed or rejected connection. It is empty if the
+	// proxy closed the connection itself.
 	Code string `json:"code,omitempty"`
 	// Text is the error.
 	Text string `json:"text,omitempty"`
 }
 
-// ConnectionEvent is what happened to a connection.
+// ConnectionEvent is the type of a Connection record.
 type ConnectionEvent string
 
 const (
-	// Begun: the proxy is there from now on, and has no connection yet.
+	// ProxyStarted means that the proxy has started and is not yet connected.
 	Begun ConnectionEvent = "begun"
-	// Connected: the first answer of a stream is there, so istiod has admitted it.
+	// Connected means that the stream's first response arrived, so istiod admitted it.
 	Connected ConnectionEvent = "connected"
-	// GoAway: the server asked the proxy to leave; the stream is still open.
+	// GoAway means that the server sent an HTTP/2 GOAWAY. The stream is still open.
 	GoAway ConnectionEvent = "goaway"
-	// Closed: the stream has ended.
+	// Closed means that the stream has ended.
 	Closed ConnectionEvent = "closed"
-	// Rejected: an attempt ended without an answer.
+	// Rejected means that a connection attempt ended without a response.
 	Rejected ConnectionEvent = "rejected"
-	// Left: the proxy is there no more, nor is its connection if it had one.
+	// ProxyStopped means that the proxy has shut down, along with any connection.
 	Left ConnectionEvent = "left"
 )
 
 const (
-	// Connections is the resource of gaps in what is known of the proxies' connections.
+	// ConnectionsResource is the Gap.Resource for missing connection events.
 	Connections = "connections.xds"
-	// FleetSampler is the sampler that is late where the proxies themselves were
-	// held up, so that the times of their events are not to be trusted.
+	// FleetSampler is the sampler whose late ticks show that the simulated proxies were starved of
+	// CPU, which makes their event times unreliable.
 	FleetSampler = "fleet"
 )
 
-// Replica is an event in the life of a replica of istiod.
+// Replica is a lifecycle event of an istiod replica.
 type Replica struct {
-	// Name is that which its answers carry (POD_NAME).
+	// Name is the replica's POD_NAME, which it reports in xDS responses.
 	Name  string       `json:"name"`
 	Event ReplicaEvent `json:"event"`
-	// AtNS is when it happened, in nanoseconds since the base.
+	// AtNS is the event time in nanoseconds since Header.Base.
 	AtNS int64 `json:"atNS"`
-	// How says by what means, of one that was taken away: "SIGKILL", "eviction".
+	// How is the method used to remove the replica, such as "SIGKILL" or "eviction".
 	How string `json:"how,omitempty"`
 }
 
-// ReplicaEvent is what happened to a replica.
+// ReplicaEvent is the type of a Replica record.
 type ReplicaEvent string
 
 const (
-	// ReplicaStarted: its process or pod was made.
+	// ReplicaStarted means that the process or pod was created.
 	ReplicaStarted ReplicaEvent = "started"
-	// ReplicaReady: new connections may choose it, behind a Service once its rules name it.
+	// ReplicaReady means that the replica can receive new connections. Behind a Service, kube-proxy
+	// must also add it to its rules.
 	ReplicaReady ReplicaEvent = "ready"
-	// ReplicaUnready: it is there, and new connections do not choose it any more.
+	// ReplicaUnready means that the replica still exists but gets no new connections.
 	ReplicaUnready ReplicaEvent = "unready"
-	// ReplicaStopped: its kubelet says that the pod's program has ended; the pod's network
-	// is gone by then too. Not of processes.
+	// ReplicaStopped means that the kubelet reported the container as terminated. The pod's network
+	// is gone by then. It does not occur for local processes.
 	ReplicaStopped ReplicaEvent = "stopped"
-	// ReplicaGone: its process or pod has ended.
+	// ReplicaGone means that the process has exited or the pod was deleted.
 	ReplicaGone ReplicaEvent = "gone"
 )
 
-// Names of the samples that the client of the traffic takes of its routes.
+// Names under which the load client records its xDS routes.
 const (
 	// DeliveredWeight is the weight that istiod delivered for a target (label
 	// "target") of a route (label "route"), in percent.
 	DeliveredWeight = "delivered_weight"
-	// Delivered is the resource of gaps in the stream from istiod.
+	// DeliveredResource is the Gap.Resource for interruptions of the xDS stream from istiod.
 	Delivered = "delivered.xds"
 )
 
-// Names of the samples of what the kernel counts of a container with a limit on CPU,
-// as kubelets call them. Of a process that stands for one they are taken from its
-// cgroup.
+// CFS metrics of a container with a CPU limit, named as the kubelet exports them. For a local
+// process they are read from its cgroup.
 const (
 	CPUPeriods   = "container_cpu_cfs_periods_total"
 	CPUThrottled = "container_cpu_cfs_throttled_periods_total"
 	CPULost      = "container_cpu_cfs_throttled_seconds_total"
 	CPUUse       = "container_cpu_usage_seconds_total"
-	// ContainerLabel names the container, and IstiodContainer is istiod's.
+	// ContainerLabel is the label that holds the container name. IstiodContainer is its value for
+	// istiod.
 	ContainerLabel  = "container"
 	IstiodContainer = "discovery"
-	// MachineCPUs is how many CPUs the machine has.
+	// MachineCPUs is the metric for the machine's CPU count.
 	MachineCPUs = "machine_cpu_cores"
 )
 
-// Names of the samples of a replica's memory, in bytes, with the label "replica".
+// Memory metrics of a replica, in bytes, with the label "replica".
 const (
-	// ResidentMemory is what is in memory of a process, PeakMemory the most that ever
-	// was, and AnonymousMemory the part of what is that is no copy of a file: the
-	// program's own text is no part of it.
+	// ResidentMemory is the process's RSS and PeakMemory its high-water mark. AnonymousMemory is
+	// the RSS that is not file-backed, so it excludes the program text.
 	ResidentMemory  = "memory_resident_bytes"
 	PeakMemory      = "memory_peak_bytes"
 	AnonymousMemory = "memory_anonymous_bytes"
-	// LiveHeap is what a Go program's heap holds once its garbage was collected, which
-	// the script had it do. The label "at" is what the script calls the occasion.
+	// LiveHeap is the Go heap in use after a garbage collection that the script forced. The label
+	// "at" names the point in the script.
 	LiveHeap = "heap_live_bytes"
 )
 
-// SignsOfLife is the name of the samples that count the answers of a part which only
-// one that works can give. The label "part" names it. A recording that has none of
-// a part does not tell when it worked: those made before there were such samples.
+// HeartbeatSeries is the metric that counts responses which prove that a component is working.
+// PartLabel names the component. Older recordings have no heartbeats and so do not show when a
+// component was working.
 const (
 	SignsOfLife = "signs_of_life_total"
 	PartLabel   = "part"
 )
 
-// Call is a write of ours: what was asked of the API server, what it said, how
-// long it took (nanoseconds). T is the time of the answer.
+// APICall is a write request that Reckon sent to the API server, with its response and duration.
+// Record.T is the time of the response.
 type Call struct {
 	Verb     string          `json:"verb"`
 	Resource string          `json:"resource"`
 	Name     string          `json:"name"`
 	Body     json.RawMessage `json:"body,omitempty"`
 	Error    string          `json:"error,omitempty"`
-	// Code is that of the HTTP response, 0 if there was none.
+	// Code is the HTTP status code, or 0 if there was no response.
 	Code int `json:"code,omitempty"`
-	// Failure is the Status object that said no, with its causes.
+	// Failure is the Status object of a rejected request, including its causes.
 	Failure    json.RawMessage `json:"failure,omitempty"`
 	DurationNS int64           `json:"durationNS"`
 	// RV is the resourceVersion that the write produced, 0 if none.
@@ -373,50 +371,51 @@ type Call struct {
 // Log is one line that a component wrote.
 type Log struct {
 	Component string `json:"component"`
-	// Process is which of the component's processes wrote it, in the order of their start
-	// from 1; 0 where the run has one only.
+	// Process numbers the component's processes from 1 in start order. It is 0 if the run has only
+	// one.
 	Process int    `json:"process,omitempty"`
 	Line    string `json:"line"`
 }
 
-// Gap marks an interval in which the watch of a resource was not served.
+// Gap marks an interval in which the watch of a resource was interrupted.
 type Gap struct {
 	Resource string `json:"resource"`
 	// FromNS and ToNS bound the interval, in nanoseconds since the base.
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
-	// Lossless: the watch resumed at the version it had, so every change was
-	// delivered and only receipt times inside the interval are uncertain.
-	// Otherwise the resource was listed anew and states in between are lost.
+	// Lossless is true if the watch resumed from its last resourceVersion, so only the receipt
+	// times in the interval are uncertain. Otherwise the resource was relisted and intermediate
+	// states are lost.
 	Lossless bool   `json:"lossless"`
 	Reason   string `json:"reason"`
 }
 
-// Late marks a sampler tick that came later than its interval allows.
+// LateTick marks a sampler tick that was delayed by more than its interval allows.
 type Late struct {
 	Sampler string `json:"sampler"`
 	ByNS    int64  `json:"byNS"`
-	// AtNS is when it came at last, in nanoseconds since the base, where that is not
-	// when it was received.
+	// AtNS is when the tick finally ran, in nanoseconds since Header.Base. It is set only if it
+	// differs from the receipt time.
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
 // FaultStop is the What of a Fault that records a deliberate stop instead of a failure.
 const FaultStop = "stop"
 
-// Fault makes a run invalid: the environment or the recorder failed.
+// Fault records a failure of the environment or the recorder, which invalidates the run.
 type Fault struct {
-	// What failed: "argo-rollouts", "kube-apiserver", "recorder", "script".
+	// What names the part that failed, such as "argo-rollouts", "kube-apiserver", "recorder" or
+	// "script".
 	What   string `json:"what"`
 	Detail string `json:"detail"`
 }
 
-// Trailer is the last line. A recording without one was cut.
+// Trailer is the last line of a recording. A file without one is truncated.
 type Trailer struct {
 	Facts int64 `json:"facts"`
 	// Bytes counts the uncompressed bytes before the trailer.
 	Bytes int64 `json:"bytes"`
-	// EndNS is the time of the last act of the recorder, ns since the base.
+	// EndNS is when the recorder stopped, in nanoseconds since Header.Base.
 	EndNS int64 `json:"endNS"`
 	// Digest is "sha256:" over all lines before the trailer, newlines included,
 	// and then "<facts> facts, <bytes> bytes, end <endNS>".

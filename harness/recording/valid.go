@@ -5,15 +5,14 @@ import "bytes"
 // maxDepth is encoding/json's limit of nesting.
 const maxDepth = 10000
 
-// valid says what json.Valid says, several times as fast: json.Valid makes a
-// call for every byte, and it would be half of what a recording costs to write
-// and to read.
+// isValidJSON is equivalent to json.Valid but several times faster. json.Valid makes a call per
+// byte and would be half the cost of writing and reading a recording.
 func valid(text []byte) bool {
 	s := scanner{text: text}
 	return s.value(0) && s.space() == 0 && s.at == len(text)
 }
 
-// scanner is a place in a JSON text.
+// scanner tracks a position in JSON text.
 type scanner struct {
 	text []byte
 	at   int
@@ -136,7 +135,7 @@ func (s *scanner) number() bool {
 	return true
 }
 
-// one skips a byte of the set, if the next is one.
+// one skips the next byte if it is in set, and reports whether it did.
 func (s *scanner) one(set string) bool {
 	if s.at < len(s.text) && bytes.IndexByte([]byte(set), s.text[s.at]) >= 0 {
 		s.at++

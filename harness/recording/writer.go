@@ -14,14 +14,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Writer appends facts to a recording. It is safe for concurrent use. After
-// the first write error (a full disk, say) every call returns that error.
+// Writer appends records to a recording. It is safe for concurrent use. After the first write
+// error, such as a full disk, every call returns that error.
 type Writer struct {
 	mu     sync.Mutex
 	zw     *zstd.Encoder
 	hash   hash.Hash
 	buf    bytes.Buffer
-	enc    *json.Encoder // into buf
+	enc    *json.Encoder // writes to buf
 	facts  int64
 	bytes  int64
 	err    error
@@ -50,7 +50,7 @@ func NewWriter(w io.Writer, h Header) (*Writer, error) {
 	return rec, rec.Flush()
 }
 
-// Append writes one fact.
+// Append writes one record.
 func (w *Writer) Append(f Fact) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -62,7 +62,7 @@ func (w *Writer) Append(f Fact) error {
 	return w.err
 }
 
-// Flush hands everything written so far to the underlying writer.
+// Flush writes all buffered data to the underlying writer.
 func (w *Writer) Flush() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -72,7 +72,7 @@ func (w *Writer) Flush() error {
 	return w.err
 }
 
-// Err is the first write error, nil while all is well.
+// Err returns the first write error, or nil.
 func (w *Writer) Err() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -82,16 +82,15 @@ func (w *Writer) Err() error {
 	return w.err
 }
 
-// Facts is the number of facts written so far.
+// RecordCount returns the number of records written so far.
 func (w *Writer) Facts() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.facts
 }
 
-// Close writes the trailer and ends the compressed stream. After an earlier
-// write error no trailer is written and that error is returned, so a recording
-// that lost facts can never look whole.
+// Close writes the trailer and ends the compressed stream. After an earlier write error it returns
+// that error and writes no trailer, so a recording that lost records never looks complete.
 func (w *Writer) Close(endNS int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -115,8 +114,7 @@ func (w *Writer) Close(endNS int64) error {
 	return err
 }
 
-// seal completes the hash of the lines with what the trailer says, and returns
-// the trailer's digest.
+// finishDigest adds the trailer's fields to the hash of the lines and returns the digest.
 func seal(lines hash.Hash, t Trailer) string {
 	fmt.Fprintf(lines, "%d facts, %d bytes, end %d", t.Facts, t.Bytes, t.EndNS)
 	return "sha256:" + hex.EncodeToString(lines.Sum(nil))
@@ -125,9 +123,8 @@ func seal(lines hash.Hash, t Trailer) string {
 // objectEnd ends the line of an object, after its body.
 const objectEnd = "}}\n"
 
-// append writes a fact. Bodies of objects are most of a recording. encoding/json
-// would copy them byte by byte, so it writes the line with a null instead and
-// the body takes the place of that, as it is.
+// append writes a record. Object bodies are most of a recording and encoding/json would copy them
+// byte by byte, so append encodes a null body and splices the raw body in.
 func (w *Writer) append(f *Fact) error {
 	if f.Object == nil || !writable(f.Object.Body) {
 		return w.write(f)
@@ -139,7 +136,7 @@ func (w *Writer) append(f *Fact) error {
 		return err
 	}
 	head, ok := bytes.CutSuffix(w.buf.Bytes(), []byte("null"+objectEnd))
-	if !ok { // something follows the object
+	if !ok { // the object is not the last field
 		return w.write(f)
 	}
 	w.buf.Truncate(len(head))
@@ -148,10 +145,9 @@ func (w *Writer) append(f *Fact) error {
 	return w.put()
 }
 
-// writable says whether a body can be written as it is: one line of JSON. The
-// recorder cuts bodies out of what a server sent and leaves it to the writer to
-// look whether that is JSON. One that is not would spoil the recording, which
-// is better known now than when it is read.
+// isSingleLineJSON reports whether a body can be written unchanged. The recorder slices bodies out
+// of server responses without validating them. Checking here finds a corrupt body at write time
+// instead of when the recording is read.
 func writable(body []byte) bool {
 	return valid(body) && bytes.IndexByte(body, '\n') < 0
 }
@@ -165,7 +161,7 @@ func (w *Writer) write(v any) error {
 	return w.put()
 }
 
-// put hands the line in the buffer on.
+// put hashes and writes the buffered line.
 func (w *Writer) put() error {
 	w.hash.Write(w.buf.Bytes())
 	w.bytes += int64(w.buf.Len())

@@ -6,17 +6,16 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// AddSampler adds a sampler before Start: what is sampled may need a log that
-// the recorder takes already, as a controller under test does.
+// AddSampler adds a sampler. Call it before Start. It exists for targets such as the controller
+// under test, which log to the recorder and so are created after it.
 func (r *Recorder) AddSampler(s Sampler) { r.cfg.Samplers = append(r.cfg.Samplers, s) }
 
-// Observe records what somebody else measured, as received now: a client of the
-// traffic, say, whose facts carry their own times.
+// Observe records an externally measured record, such as a load client's, with the current time as
+// its receipt time.
 func (r *Recorder) Observe(f recording.Fact) { r.emit(f) }
 
-// Sample runs a sampler until ctx ends, or the recorder stops: of what comes and
-// goes while a script plays, such as a replica of istiod. Until its first success
-// its errors are not recorded.
+// RunSampler runs a sampler until ctx ends or the recorder stops. Use it for targets that come and
+// go during a script, such as an istiod replica. Errors before the first success are not recorded.
 func (r *Recorder) Sample(ctx context.Context, s Sampler) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -15,14 +15,13 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// maxCallBody bounds the recorded body of a request of ours, in bytes.
+// maxCallBody is the largest request body that is recorded, in bytes.
 const maxCallBody = 64 << 10
 
-// RecordCalls wraps the transport of a client (rest.Config.Wrap) so that every
-// write through it is recorded: verb, plural.group[/subresource], namespace/name
-// (name alone for cluster resources), body, answer and duration. Bodies that
-// are not JSON, or are longer than 64 KiB, are replaced by a note of their
-// size. Reads are not recorded.
+// RecordCalls wraps a client's transport (see rest.Config.Wrap) to record every write: verb,
+// plural.group[/subresource], namespace/name (only the name for cluster-scoped resources), body,
+// response and duration. A body that is not JSON or exceeds 64 KiB is replaced by its size. Reads
+// are not recorded.
 func (r *Recorder) RecordCalls(base http.RoundTripper) http.RoundTripper {
 	return &callRecorder{r: r, base: base, prefix: ServerPath(r.cfg.REST)}
 }
@@ -83,7 +82,7 @@ func readRequest(req *http.Request) (*http.Request, []byte, error) {
 	return clone, body, nil
 }
 
-// readResponse reads the answer and puts it back for the client.
+// readResponse reads the response body and restores it for the client.
 func readResponse(resp *http.Response) ([]byte, error) {
 	body, err := io.ReadAll(resp.Body)
 	_ = resp.Body.Close()
@@ -91,7 +90,7 @@ func readResponse(resp *http.Response) ([]byte, error) {
 	return body, err
 }
 
-// call is a call in the making.
+// pendingCall is an API call record that is still being filled in.
 type call struct{ recording.Call }
 
 func describe(req *http.Request, prefix string, body []byte) call {
@@ -116,8 +115,8 @@ func ServerPath(config *rest.Config) string {
 	return strings.TrimSuffix(path.Join("/", address.Path), "/")
 }
 
-// Asked is what a request writes, as a recording has it: the verb, plural.group[/subresource],
-// and namespace/name, whose name is missing where the body has it. Prefix is the ServerPath.
+// DescribeWrite returns a write request's verb, plural.group[/subresource] and namespace/name. The
+// name is empty if it appears only in the body. prefix is the result of ServerPath.
 func Asked(req *http.Request, prefix string) (verb, resource, name string) {
 	target := parsePath(strings.TrimPrefix(req.URL.Path, prefix))
 	switch req.Method {
@@ -136,7 +135,7 @@ func Asked(req *http.Request, prefix string) (verb, resource, name string) {
 	return verb, target.resource, strings.TrimPrefix(target.namespace+"/"+target.name, "/")
 }
 
-// answer takes in what the server said.
+// setResponse stores the server's response or the transport error.
 func (c *call) answer(resp *http.Response, body []byte, err error) {
 	if err != nil {
 		c.Error = err.Error()
@@ -159,7 +158,7 @@ func (c *call) answer(resp *http.Response, body []byte, err error) {
 	}
 }
 
-// isFailure says whether an answer is a Status object that says no.
+// isFailure reports whether body is a Status object with status Failure.
 func isFailure(body []byte) bool {
 	var st metav1.Status
 	return json.Unmarshal(body, &st) == nil && st.Kind == "Status" && st.Status == metav1.StatusFailure
@@ -167,8 +166,7 @@ func isFailure(body []byte) bool {
 
 type target struct{ resource, namespace, name string }
 
-// parsePath reads /api/v1/namespaces/ns/pods/name/status and its like, under
-// any prefix.
+// parsePath parses an API path such as /api/v1/namespaces/ns/pods/name/status, under any prefix.
 func parsePath(path string) target {
 	parts := strings.Split(strings.Trim(path, "/"), "/")
 	for i, p := range parts {
@@ -205,7 +203,7 @@ func nameIn(body []byte) string {
 			Name string `json:"name"`
 		} `json:"metadata"`
 	}
-	_ = json.Unmarshal(body, &o) // what is no JSON has no name
+	_ = json.Unmarshal(body, &o) // a body that is not JSON has no name
 	return o.Metadata.Name
 }
 
@@ -226,7 +224,7 @@ func note(body []byte) json.RawMessage {
 	return json.RawMessage(fmt.Sprintf("%q", fmt.Sprintf("%d bytes", len(body))))
 }
 
-// validBody keeps a body that is not JSON from spoiling the recording.
+// validBody replaces a body that is not JSON with its size, to keep the recording valid.
 func validBody(body json.RawMessage) json.RawMessage {
 	if len(body) == 0 || json.Valid(body) {
 		return body

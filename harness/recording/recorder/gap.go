@@ -10,29 +10,29 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// gap is the interval in which a watch was not served, while it is open.
+// gap tracks an ongoing interruption of a watch.
 type gap struct {
 	mu   sync.Mutex
 	open bool
 	lost bool
 	over chan struct{} // closed when an open gap ends
-	// seen is the last sign of life before: an event, a bookmark or a Sync. broke is
-	// when the end of the stream was noticed; orderly, that the server ended it.
+	// lastActivity is the time of the last event, bookmark or Sync before the gap. brokeAt is when
+	// the end of the stream was noticed. orderly is true if the server ended it.
 	seen, broke time.Duration
 	orderly     bool
 	reason      string
 }
 
-// lose notes that changes inside the gap cannot be had any more.
+// markLossy notes that changes during the gap can no longer be retrieved.
 func (g *gap) lose() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.lost = true
 }
 
-// from is where the gap begins. A stream that the server ended in order was
-// good up to its end, so nothing older is in doubt if it can be resumed. In all
-// other cases only the last sign of life is certain.
+// from returns the start of the gap. If the server ended the stream cleanly and the watch can
+// resume, the stream was valid until it ended. Otherwise it is only known to be valid until its
+// last activity.
 func (g *gap) from() time.Duration {
 	if g.orderly && !g.lost {
 		return g.broke
@@ -40,7 +40,7 @@ func (g *gap) from() time.Duration {
 	return g.seen
 }
 
-// pending returns a channel that is closed when the open gap ends, nil if none is.
+// pending returns a channel that is closed when the open gap ends, or nil if no gap is open.
 func (g *gap) pending() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -66,9 +66,8 @@ func (w *watch) openGap(err error) {
 	w.gap.orderly, w.gap.reason = orderly(err), reason
 }
 
-// closeGap ends the gap, if one is open, once the watch has delivered what a
-// list made now holds. Events of the backlog come with late receipt times, so
-// the gap covers them.
+// closeGap ends an open gap once the watch has caught up with a fresh list. Backlog events have
+// late receipt times, so the gap must cover them.
 func (w *watch) closeGap(ctx context.Context) {
 	open := w.gap.pending() != nil
 	for backoff := minBackoff; open && ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
@@ -80,7 +79,7 @@ func (w *watch) closeGap(ctx context.Context) {
 	}
 }
 
-// endGap ends, as lossy, a gap that was still open when the recorder stopped.
+// endGap closes a gap that is still open when the recorder stops, and marks it lossy.
 func (w *watch) endGap() {
 	w.gap.lose()
 	w.writeGap("; it was still open when the recorder stopped")

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Answers makes every success of a sampler a sign of life of the part that it asks: one
-// that stands still does not answer.
+// WithHeartbeat wraps a sampler so that each success also records a heartbeat for the component
+// named part. A stalled component does not respond and so has no heartbeats.
 func Answers(part string, s Sampler) Sampler {
 	count, sample := 0, s.Sample
 	s.Sample = func(ctx context.Context) ([]recording.Sample, error) {
@@ -23,19 +23,19 @@ func Answers(part string, s Sampler) Sampler {
 	return s
 }
 
-// Sign is the nth sign of life of a part.
+// Heartbeat returns the sample for the nth heartbeat of a component.
 func Sign(part string, n int) recording.Sample {
 	return recording.Sample{Series: recording.SignsOfLife, Labels: map[string]string{recording.PartLabel: part}, Value: float64(n)}
 }
 
-// Signs are the times of the signs of life that were recorded, by part.
+// Heartbeats returns the times of the recorded heartbeats, by component.
 func (r *Recorder) Signs() map[string][]time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return maps.Clone(r.signs)
 }
 
-// sign notes a sign of life at the time that the recording has.
+// noteHeartbeat stores the receipt time of f if it is a heartbeat.
 func (r *Recorder) sign(f *recording.Fact) {
 	if f.Sample == nil || f.Sample.Series != recording.SignsOfLife {
 		return

@@ -12,8 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// State is one state of one object, as it was recorded. Its body must not be
-// changed.
+// ObjectState is one recorded version of an object. Callers must not modify its body.
 type State struct {
 	// At is the receipt time since the base.
 	At time.Duration
@@ -22,11 +21,10 @@ type State struct {
 
 func (s *State) key() string { return s.Namespace + "/" + s.Name }
 
-// Wait returns the first state that matches: of the objects of the resource
-// (plural.group) in the namespace ("" is all), the current ones and then every
-// one that is received, however short-lived. Deleted objects are offered with
-// their last body. match runs in the recorder's stream, one call at a time,
-// and must be quick. The error is ErrNotRecorded, ErrStopped or that of ctx.
+// Wait returns the first matching state of an object of the resource (plural.group) in the
+// namespace ("" for all). It checks the current objects and then every received state, however
+// short-lived. Deleted objects are passed with their last body. match runs serially in the watch
+// loop and must be fast. The error is ErrNotRecorded, ErrStopped or that of ctx.
 func (r *Recorder) Wait(ctx context.Context, resource, namespace string, match func(State) bool) (State, error) {
 	watches := r.find(resource)
 	if len(watches) == 0 {
@@ -74,8 +72,8 @@ func (r *Recorder) Latest(resource, namespace, name string) (json.RawMessage, bo
 	return nil, false
 }
 
-// Objects returns the last state of each object of the resource that exists in
-// the namespace ("" is all), by namespace and name.
+// Objects returns the latest state of each existing object of the resource in the namespace ("" for
+// all), sorted by namespace and name.
 func (r *Recorder) Objects(resource, namespace string) []State {
 	var out []State
 	for _, w := range r.find(resource) {
@@ -89,12 +87,10 @@ func (r *Recorder) Objects(resource, namespace string) []State {
 	return out
 }
 
-// Sync returns when the recorder has received everything that the API server
-// held when Sync was called, of the named resources or, with none named, of
-// all, and no gap is open. The end of ctx is its only time limit. Success is a
-// sign of life: a gap that follows does not begin before it. (An object
-// that was created and deleted again at the very last moment is not held, and
-// the two events of its life may still be under way.)
+// Sync waits until no gap is open and the recorder has caught up with the API server's state at the
+// time of the call. It covers the named resources, or all if none are named, and has no timeout
+// other than ctx. A later gap never starts before a successful Sync. The events of an object that
+// was created and deleted just before the call may still be in flight.
 func (r *Recorder) Sync(ctx context.Context, resources ...string) error {
 	watches := r.watches
 	if len(resources) > 0 {
@@ -115,9 +111,9 @@ func (r *Recorder) Sync(ctx context.Context, resources ...string) error {
 	return nil
 }
 
-// Renewal returns a wait for the next time, from now on, that the resource's watches
-// are established anew after a cut: what the server does to them when it changes how
-// it serves the resource. The error of the wait is ErrStopped or that of its ctx.
+// WatchRestartWaiter returns a function that waits until the resource's watches have been
+// re-established. The API server closes watches when it changes how it serves a resource. The
+// function's error is ErrStopped or that of its ctx.
 func (r *Recorder) Renewal(resource string) (func(context.Context) error, error) {
 	watches := r.find(resource)
 	if len(watches) == 0 {
@@ -147,8 +143,8 @@ func (r *Recorder) find(resource string) []*watch {
 	return out
 }
 
-// syncAgain repeats sync while the server cannot be asked, and waits for the
-// end of the gap in which that was so.
+// syncWithRetry retries sync while the server is unreachable, then waits for the resulting gap to
+// close.
 func (w *watch) syncAgain(ctx context.Context) error {
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		err := w.sync(ctx)
@@ -173,10 +169,9 @@ func (w *watch) awaitGapEnd(ctx context.Context) error {
 	return nil
 }
 
-// sync makes a consistent list and waits until the watch has caught up: it has
-// delivered a version as high as that of every object in the list (one
-// resource's events come in the order of their versions), and the deletion of
-// every known object that is not in it.
+// sync does a consistent list and waits until the watch has caught up. The watch must have reached
+// the highest resourceVersion in the list (a resource's events arrive in version order) and
+// delivered the deletion of every cached object that the list omits.
 func (w *watch) sync(ctx context.Context) error {
 	begin := w.r.now()
 	var newest uint64
@@ -210,15 +205,15 @@ func (w *watch) sync(ctx context.Context) error {
 	return err
 }
 
-// live is the present state of one resource, as far as it was received.
+// objectCache holds the latest received state of one resource's objects.
 type live struct {
 	mu      sync.Mutex
 	objects map[string]*State // by namespace/name
-	reached uint64            // version up to which everything is known
-	streams int               // how often a watch of it was established
-	sign    time.Duration     // of the last sign of life
+	reached uint64            // highest resourceVersion received
+	streams int               // number of watches established so far
+	sign    time.Duration     // time of the last event, bookmark or Sync
 	waiters map[*waiter]bool
-	changed chan struct{} // non-nil while somebody awaits any change; closed by it
+	changed chan struct{} // non-nil while await is blocked; closed on any change
 	ended   chan struct{}
 	scratch []byte
 }
@@ -227,8 +222,8 @@ func newLive() *live {
 	return &live{objects: map[string]*State{}, waiters: map[*waiter]bool{}, ended: make(chan struct{})}
 }
 
-// apply takes in a state, or with no change in it a mere version, and offers
-// it to those who wait.
+// apply stores a state and offers it to the waiters. A state without a Change only advances the
+// resourceVersion.
 func (l *live) apply(s State) {
 	l.mu.Lock()
 	l.reached, l.sign = max(l.reached, s.RV), max(l.sign, s.At)
@@ -250,7 +245,7 @@ func (l *live) apply(s State) {
 	}
 }
 
-// wake tells those who await any change of one. Holds the lock.
+// wake unblocks all calls of await. The caller holds the lock.
 func (l *live) wake() {
 	if l.changed != nil {
 		close(l.changed)
@@ -258,7 +253,7 @@ func (l *live) wake() {
 	}
 }
 
-// store overwrites the object's last state in place. Holds the lock.
+// store overwrites the object's last state in place. The caller holds the lock.
 func (l *live) store(s State) {
 	if o := l.find(s.Namespace, s.Name); o != nil {
 		*o = s
@@ -267,13 +262,13 @@ func (l *live) store(s State) {
 	l.objects[s.key()] = &s
 }
 
-// find looks an object up without allocating a key. Holds the lock.
+// find looks up an object without allocating a key. The caller holds the lock.
 func (l *live) find(namespace, name string) *State {
 	l.scratch = append(append(append(l.scratch[:0], namespace...), '/'), name...)
 	return l.objects[string(l.scratch)]
 }
 
-// names returns the strings of an identity, those of the known object if any.
+// names returns id's namespace and name, reusing the cached object's strings to avoid allocations.
 func (l *live) names(id identity) (namespace, name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -313,7 +308,8 @@ func (l *live) all() []State {
 	return out
 }
 
-// stale lists the objects known at a version that a list of it does not hold.
+// stale returns the keys of cached objects that are missing from a list at the given version and
+// are not newer than it.
 func (l *live) stale(version uint64, listed map[string]bool) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -332,7 +328,7 @@ func (l *live) version() uint64 {
 	return l.reached
 }
 
-// alive notes a sign of life.
+// noteActivity records that the watch was known to work at the given time.
 func (l *live) alive(at time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -345,14 +341,14 @@ func (l *live) lastSign() time.Duration {
 	return l.sign
 }
 
-// established is how often a watch was.
+// watchCount returns how many watches have been established.
 func (l *live) established() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.streams
 }
 
-// stream notes that a watch was established.
+// noteWatchStarted counts a newly established watch.
 func (l *live) stream() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -360,7 +356,7 @@ func (l *live) stream() {
 	l.wake()
 }
 
-// end wakes everybody who waits: nothing more will come.
+// end wakes all waiters because no more events will arrive.
 func (l *live) end() { close(l.ended) }
 
 func (l *live) isEnded() bool {
@@ -372,8 +368,8 @@ func (l *live) isEnded() bool {
 	}
 }
 
-// await returns once the condition, which is evaluated with the lock held at
-// every change, is true.
+// await blocks until condition is true. It evaluates condition with the lock held, after every
+// change.
 func (l *live) await(ctx context.Context, condition func() bool) error {
 	for {
 		l.mu.Lock()
@@ -396,8 +392,7 @@ func (l *live) await(ctx context.Context, condition func() bool) error {
 	}
 }
 
-// attach registers a waiter and returns what there is already, in one step, so
-// that no state falls between.
+// attach atomically registers a waiter and returns the current objects, so that no state is missed.
 func (l *live) attach(wt *waiter) []State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -415,7 +410,7 @@ func (l *live) forget(wt *waiter) {
 	delete(l.waiters, wt)
 }
 
-// waiter looks for one state.
+// waiter waits for the first state that matches.
 type waiter struct {
 	mu    sync.Mutex
 	match func(State) bool

@@ -17,9 +17,9 @@ var memoryFields = map[string]string{
 	"VmRSS": recording.ResidentMemory, "VmHWM": recording.PeakMemory, "RssAnon": recording.AnonymousMemory,
 }
 
-// Memory makes a sampler of a process's memory, as Linux counts it. Peaks are the
-// kernel's, so that none is missed between two looks. As of Metrics, only what has
-// changed is sampled. Elsewhere than on Linux there is nothing to sample.
+// MemorySampler returns a sampler of a process's memory from /proc. The peak comes from the kernel,
+// so none is missed between samples. Like MetricsSampler, it emits only changed values. It works
+// only on Linux.
 func Memory(name string, interval time.Duration, pid int, labels map[string]string) Sampler {
 	last := map[string]float64{}
 	return Sampler{Name: name, Interval: interval, Sample: func(context.Context) ([]recording.Sample, error) {
@@ -31,7 +31,8 @@ func Memory(name string, interval time.Duration, pid int, labels map[string]stri
 	}}
 }
 
-// memoryOf reads a status. A process that is about to be reaped has none of the fields.
+// parseMemoryStatus parses /proc/PID/status and returns the changed values. A zombie process has
+// none of the fields.
 func memoryOf(status string, labels map[string]string, last map[string]float64) ([]recording.Sample, error) {
 	var out []recording.Sample
 	for line := range strings.Lines(status) {

@@ -18,31 +18,30 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// maxMetrics bounds one page of metrics, in bytes.
+// maxMetrics is the maximum size of one scrape, in bytes.
 const maxMetrics = 64 << 20
 
-// Page is a page of Prometheus text, and what of it is sampled.
+// MetricsEndpoint describes a Prometheus text endpoint and selects the metrics to sample.
 type Page struct {
 	URL string
-	// HTTP is the client; nil: the default one.
+	// HTTP is the client to use. nil means http.DefaultClient.
 	HTTP *http.Client
-	// Prefixes of the names of metrics that are taken; none: all are.
+	// Prefixes selects metrics by name prefix. Empty selects all.
 	Prefixes []string
-	// Only are labels that a metric must have to be taken.
+	// RequiredLabels selects only metrics that have these labels.
 	Only map[string]string
-	// Buckets are the names of histograms of which the buckets are taken too.
+	// Buckets names the histograms whose buckets are sampled too.
 	Buckets []string
-	// Labels are added to those of each sample: which of several replicas it is, say.
+	// Labels are added to every sample, for example to identify the replica.
 	Labels map[string]string
 }
 
-// Metrics makes a sampler of a page: counters, gauges and untyped values under
-// their name, histograms and summaries as <name>_sum and <name>_count, buckets as
-// <name>_bucket with the label le, counted from the lowest on as the page does.
-// Not a number and infinite are left out.
+// MetricsSampler returns a sampler that scrapes an endpoint. Counters, gauges and untyped values
+// keep their name. Histograms and summaries become <name>_sum and <name>_count, and cumulative
+// buckets become <name>_bucket with the label le. NaN and infinite values are dropped.
 //
-// The first sample is full. Later ones hold only the values that changed, so
-// silence in a recording means "as before" while the sampler's log has no error.
+// The first scrape records every value and later ones only changes. A missing sample therefore
+// means "unchanged", unless the sampler logged an error.
 func Metrics(name string, interval time.Duration, page Page) Sampler {
 	m := &scraper{Page: page, last: map[string]float64{}}
 	if m.HTTP == nil {
@@ -102,7 +101,7 @@ func (m *scraper) selected(name string) bool {
 		slices.ContainsFunc(m.Prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// among says whether a metric has the labels that it must have.
+// hasRequiredLabels reports whether a metric has all of RequiredLabels.
 func (m *scraper) among(metric *dto.Metric) bool {
 	found := 0
 	for _, l := range metric.GetLabel() {
@@ -113,7 +112,7 @@ func (m *scraper) among(metric *dto.Metric) bool {
 	return found == len(m.Only)
 }
 
-// changed appends what of a metric differs from its last sample.
+// appendChanged appends the metric's values that differ from the previous scrape.
 func (m *scraper) changed(out []recording.Sample, name string, metric *dto.Metric) []recording.Sample {
 	labels, id := m.labelsOf(metric)
 	add := func(series string, value float64, le ...string) {
@@ -152,12 +151,12 @@ func (m *scraper) changed(out []recording.Sample, name string, metric *dto.Metri
 	return out
 }
 
-// labelsOf are a metric's labels with those of the page, and an id made of them.
+// labelsOf returns the metric's labels merged with the endpoint's, and a key that identifies them.
 func (m *scraper) labelsOf(metric *dto.Metric) (labels map[string]string, id string) {
 	var b strings.Builder
 	labels = make(map[string]string, len(metric.GetLabel())+len(m.Labels))
 	maps.Copy(labels, m.Labels)
-	for _, l := range metric.GetLabel() { // in the order of the page, which is stable
+	for _, l := range metric.GetLabel() { // the endpoint's label order is stable
 		labels[l.GetName()] = l.GetValue()
 		fmt.Fprintf(&b, "\xff%s\xff%s", l.GetName(), l.GetValue())
 	}

@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// queueLength bounds the facts that wait for the writer; with bodies of a
-	// few KiB it holds some ten MiB.
+	// queueLength is the maximum number of records waiting for the writer. With bodies of a few
+	// KiB, a full queue holds tens of MiB.
 	queueLength = 4096
-	// stallLimit is how long a full queue may delay time stamps unrecorded.
+	// stallLimit is how long a full queue may delay timestamps before the delay is recorded.
 	stallLimit = 50 * time.Millisecond
 )
 
-// queue puts facts in order of receipt: the time stamp and the place in the
-// queue are given under one lock, before any decoding or encoding. What is
-// slow happens afterwards, in parallel, and the writer waits for it.
+// queue orders records by receipt. It assigns the timestamp and the queue position under one lock,
+// before any decoding or encoding. The slow work happens afterwards, in parallel, and the writer
+// waits for it.
 type queue struct {
 	now     func() time.Duration
 	mu      sync.Mutex
@@ -25,12 +25,12 @@ type queue struct {
 	tickets chan *ticket
 }
 
-// ticket is a place in the order of receipt.
+// ticket is a reserved position in the queue.
 type ticket struct {
 	fact recording.Fact
-	// pending is zero once the fact is complete.
+	// pending reaches zero once the record is complete.
 	pending sync.WaitGroup
-	// dropped: there is no fact after all.
+	// dropped is true if the ticket produced no record.
 	dropped bool
 }
 
@@ -38,8 +38,7 @@ func newQueue(now func() time.Duration) *queue {
 	return &queue{now: now, tickets: make(chan *ticket, queueLength)}
 }
 
-// take reserves the next place and returns its ticket, to be completed with
-// exactly one of keep and drop.
+// take reserves the next position. The caller must call exactly one of keep and drop on the ticket.
 func (q *queue) take() *ticket {
 	t := &ticket{}
 	t.pending.Add(1)
@@ -57,8 +56,8 @@ func (t *ticket) drop() {
 	t.pending.Done()
 }
 
-// put stamps and queues tickets. When the writer is behind it blocks, which
-// delays the stamps of others; that is recorded as lateness of "recorder".
+// put timestamps and enqueues tickets. It blocks when the writer is behind, which delays other
+// timestamps. The delay is recorded as a late tick of the sampler "recorder".
 func (q *queue) put(tickets ...*ticket) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -88,7 +87,7 @@ func (q *queue) stall(t *ticket) {
 	}}
 }
 
-// close ends the queue; what is in it is still to be written.
+// close stops accepting tickets. Queued tickets are still written.
 func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

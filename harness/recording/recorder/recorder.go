@@ -1,14 +1,12 @@
-// Package recorder is the live recorder: it lists and watches API resources,
-// samples metrics, stamps what the script does, and writes all of it as facts
-// of a recording, on one monotonic clock, in order of receipt.
+// Package recorder writes the recording of a run. It lists and watches API resources, samples
+// metrics and logs the script's actions, all on one monotonic clock and in order of receipt.
 //
-// It owns its watch loop. client-go's RetryWatcher hides what a recording has
-// to show: that a watch was cut and resumed, and the bookmarks that prove it
-// alive; and it retries for ever, silently, when the server answers a resumed
-// watch with 410. Here every cut becomes a gap fact with its bounds.
+// It has its own watch loop because client-go's RetryWatcher hides interruptions and bookmarks, and
+// silently retries forever when a resumed watch gets a 410. Here every interruption becomes a gap
+// record.
 //
-// Scripts wait on the same stream that is recorded (Wait), so a fault can be
-// placed at an event and not at a time.
+// Scripts wait on the recorded stream (see Recorder.Wait), so they can inject a fault at an event
+// instead of at a fixed time.
 package recorder
 
 import (
@@ -33,26 +31,25 @@ const (
 	maxLogLine = 64 << 10
 )
 
-// ErrStopped is returned by waits that the end of the recorder cut short.
+// ErrStopped is returned by a wait that was interrupted because the recorder stopped.
 var ErrStopped = errors.New("the recorder stopped")
 
 // ErrNotRecorded is returned for a resource that is not being recorded.
 var ErrNotRecorded = errors.New("resource is not recorded")
 
-// Config says what is recorded, from where, to where.
+// Config specifies what to record and where to write it.
 type Config struct {
-	// Writer takes the facts. The caller closes it, after Stop.
+	// Writer receives the records. The caller closes it after Stop.
 	Writer *recording.Writer
-	// REST is the API server. Timeout and rate limits in it do not apply to
+	// REST configures the API server connection. Its timeout and rate limits do not apply to
 	// watches.
 	REST *rest.Config
-	// Resources are watched, each with one list and watch of its own.
+	// Resources are the resources to record. Each has its own list and watch.
 	Resources []Resource
 	Samplers  []Sampler
-	// Clock stamps facts and drives samplers; nil is the real one.
+	// Clock timestamps records and drives samplers. nil means the real clock.
 	Clock clock.WithTicker
-	// Base is t = 0, the Base of the recording's header, with its monotonic
-	// reading.
+	// Base is t = 0. It equals the header's Base and must include a monotonic clock reading.
 	Base time.Time
 	// StartTimeout bounds Start; 0 means 30 s.
 	StartTimeout time.Duration
@@ -64,14 +61,16 @@ type Config struct {
 // Resource is one watched resource.
 type Resource struct {
 	GVR schema.GroupVersionResource
-	// Namespace limits the watch; "" is all of them, or a cluster resource.
+	// Namespace restricts the watch. Leave it empty for all namespaces or a cluster-scoped
+	// resource.
 	Namespace string
-	// Trim shortens bodies; nil is TrimPod for pods and TrimObject otherwise.
+	// Trim removes unneeded fields from objects. nil means TrimPod for pods and TrimObject for the
+	// rest.
 	Trim Trim
 }
 
-// Name is the resource's name in a recording: plural.group, "pods" for the
-// core group.
+// Name returns the resource's name in a recording: plural.group, or only the plural for the core
+// group.
 func (r Resource) Name() string { return r.GVR.GroupResource().String() }
 
 // Recorder records until Stop. Its methods are safe for concurrent use.
@@ -81,7 +80,7 @@ type Recorder struct {
 	queue   *queue
 	watches []*watch
 
-	ctx    context.Context // of everything that observes; ends at Stop
+	ctx    context.Context // context of all watches and samplers; canceled by Stop
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup
 
@@ -90,12 +89,11 @@ type Recorder struct {
 
 	mu    sync.Mutex
 	err   error
-	signs map[string][]time.Duration // of life, by part
+	signs map[string][]time.Duration // heartbeat times by component
 }
 
-// New checks the configuration and makes a recorder that takes steps, calls,
-// logs and faults at once and observes from Start on. Stop must be called in
-// any case.
+// New validates cfg and returns a Recorder. It accepts steps, calls, logs and faults immediately;
+// watches and samplers begin with Start. The caller must always call Stop.
 func New(cfg Config) (*Recorder, error) {
 	switch {
 	case cfg.Writer == nil:
@@ -141,11 +139,10 @@ func (r *Recorder) addWatches() error {
 	return nil
 }
 
-// Start begins to observe and returns once every initial list is recorded,
-// every watch is established and every sampler has sampled: the script's first
-// stimulus comes after it. It fails for a resource that the server does not
-// serve and when something is not ready within the start timeout; Stop is due
-// even then. When ctx ends later, the recorder stops observing.
+// Start starts the watches and samplers. It returns once every initial list is recorded, every
+// watch is established and every sampler has succeeded, so the script must act only afterwards. It
+// fails if a resource is not served or StartTimeout expires; Stop must be called even then. Watches
+// and samplers stop when ctx ends.
 func (r *Recorder) Start(ctx context.Context) error {
 	context.AfterFunc(ctx, r.cancel)
 	startCtx, cancel := context.WithTimeoutCause(r.ctx, r.cfg.StartTimeout,
@@ -170,10 +167,9 @@ func (r *Recorder) Start(ctx context.Context) error {
 	return nil
 }
 
-// Stop ends all watches and samplers and returns when every fact received so
-// far has been handed to the writer. Facts offered later are dropped. A gap
-// still open ends now and counts as lossy. The error is that of the recording,
-// or of ctx when the recorder did not stop in its time.
+// Stop ends all watches and samplers and waits until every received record has been passed to the
+// writer. Later records are dropped. An open gap is closed as lossy. Stop returns the write error,
+// or the error of ctx if that ends first.
 func (r *Recorder) Stop(ctx context.Context) error {
 	r.stop.Do(func() {
 		r.cancel()
@@ -190,19 +186,19 @@ func (r *Recorder) Stop(ctx context.Context) error {
 	}
 }
 
-// Err is the error that keeps the recording from being written, nil if none.
+// Err returns the first error from writing the recording, or nil.
 func (r *Recorder) Err() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.err
 }
 
-// Now is the present as an offset from the base.
+// Now returns the current time as an offset from Config.Base.
 func (r *Recorder) Now() time.Duration { return r.now() }
 
 func (r *Recorder) now() time.Duration { return r.clock.Now().Sub(r.cfg.Base) }
 
-// StepBegin records the begin of a script step.
+// StepBegin records the start of a script step.
 func (r *Recorder) StepBegin(name string) {
 	r.emit(recording.Fact{Step: &recording.Step{Name: name, Phase: "begin"}})
 }
@@ -216,19 +212,18 @@ func (r *Recorder) StepEnd(name string, err error) {
 	r.emit(recording.Fact{Step: step})
 }
 
-// Call records a write of ours, at the time of its answer.
+// RecordCall records a write request by Reckon. Call it when the response arrives.
 func (r *Recorder) Call(c recording.Call) {
 	c.Body = validBody(c.Body)
 	r.emit(recording.Fact{Call: &c})
 }
 
-// Fault records what makes the run invalid.
+// RecordFault records a failure that invalidates the run.
 func (r *Recorder) Fault(what, detail string) {
 	r.emit(recording.Fact{Fault: &recording.Fault{What: what, Detail: detail}})
 }
 
-// LogLine returns a function that records lines of the component's log. Lines
-// are cut at 64 KiB.
+// LogLine returns a function that records lines of the component's log, truncated to 64 KiB.
 func (r *Recorder) LogLine(component string) func(line string) { return r.LogLineOf(component, 0) }
 
 // LogLineOf is LogLine for one of a component's processes, see recording.Log.
@@ -241,12 +236,12 @@ func (r *Recorder) LogLineOf(component string, process int) func(line string) {
 	}
 }
 
-// emit stamps the facts with one and the same time and queues them.
+// emit enqueues records with a shared timestamp.
 func (r *Recorder) emit(facts ...recording.Fact) {
 	tickets := make([]*ticket, 0, len(facts))
 	for _, f := range facts {
 		if f.Sample != nil && !finite(f.Sample.Value) {
-			continue // JSON has no such numbers
+			continue // JSON cannot encode NaN or infinity
 		}
 		tickets = append(tickets, &ticket{fact: f})
 	}
@@ -258,7 +253,7 @@ func (r *Recorder) emit(facts ...recording.Fact) {
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// write moves facts from the queue to the writer until the queue is closed.
+// write moves records from the queue to the writer until the queue is closed.
 func (r *Recorder) write() {
 	defer close(r.stopped)
 	for t := range r.queue.tickets {
@@ -270,8 +265,7 @@ func (r *Recorder) write() {
 	r.fail(r.cfg.Writer.Flush())
 }
 
-// flush makes sure that a recorder that is killed leaves a file that lacks no
-// more than its last second.
+// flush flushes the writer every second, so a killed recorder loses at most one second of data.
 func (r *Recorder) flush() {
 	tick := r.clock.NewTicker(flushInterval)
 	defer tick.Stop()

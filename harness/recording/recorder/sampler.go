@@ -8,16 +8,15 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// minSampleTime is what a sample may take at least, however short its interval.
+// minSampleTime is the minimum timeout of one sample, however short the interval.
 const minSampleTime = 5 * time.Second
 
-// Sampler measures something again and again.
+// Sampler takes a measurement periodically.
 //
-// Ticks are scheduled at whole intervals from the first sample on. One that
-// comes more than an interval late is recorded as late, by how much, and the
-// ticks missed meanwhile are left out. A sample that fails is recorded as a
-// line of the log of "sampler/<name>": a component that restarts cannot be
-// asked, and that does not make the run invalid.
+// Ticks are scheduled at whole intervals after the first sample. A tick that is more than one
+// interval late is recorded as late, and the missed ticks are skipped. A failed sample is logged
+// under the component "sampler/<name>" and does not invalidate the run, because a restarting
+// component cannot be scraped.
 type Sampler struct {
 	Name     string
 	Interval time.Duration

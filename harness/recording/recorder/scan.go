@@ -6,12 +6,11 @@ import (
 	"errors"
 )
 
-// errJSON is returned for text that is not what an API server sends.
+// errJSON is returned for malformed JSON.
 var errJSON = errors.New("malformed JSON")
 
-// items walks the members of a JSON object or the elements of an array, one
-// level deep, without decoding them. It finds bounds and does not validate;
-// the recording's encoder does that.
+// jsonIterator iterates over the members of a JSON object or the elements of an array, one level
+// deep, without decoding them. It only finds boundaries; recording.Writer validates.
 type items struct {
 	text        []byte
 	at          int
@@ -23,7 +22,7 @@ type items struct {
 	err         error
 }
 
-// walk begins at an object or array; anything else has no items.
+// walk returns an iterator over an object or array. Other input yields errJSON.
 func walk(text []byte) items {
 	at := skipSpace(text, 0)
 	if at == len(text) || text[at] != '{' && text[at] != '[' {

@@ -21,25 +21,24 @@ import (
 const (
 	// pageSize bounds the objects of one page of a list.
 	pageSize = 500
-	// watchTimeout asks the server to keep a watch open; left to itself it
-	// closes one within an hour. Seconds.
+	// watchTimeout is the timeoutSeconds of a watch. Without it, the server closes a watch within
+	// an hour.
 	watchTimeout = 24 * 60 * 60
-	// streamBuffer holds what one read of a watch may bring, in bytes.
+	// streamBuffer is the size of a watch's read buffer, in bytes.
 	streamBuffer = 256 << 10
 	// maxEvent bounds one line of a watch, in bytes.
 	maxEvent = 16 << 20
-	// pageLimit bounds the time that one page may take.
+	// pageLimit is the timeout for one page of a list.
 	pageLimit = time.Minute
-	// maxStatus bounds the answer that explains a refusal, in bytes.
+	// maxStatus is the maximum size of an error response, in bytes.
 	maxStatus = 64 << 10
 
 	acceptWhole    = "application/json"
 	acceptMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1," + acceptWhole
 )
 
-// server lists and watches in plain JSON. The bytes of objects are passed on
-// as they come: decoding them into maps and encoding them again would cost
-// more than everything else that the recorder does.
+// server lists and watches resources as plain JSON and passes objects on as raw bytes. Decoding and
+// re-encoding them would cost more than all of the recorder's other work.
 type server struct {
 	base *url.URL
 	http *http.Client
@@ -47,7 +46,7 @@ type server struct {
 
 func newServer(cfg *rest.Config) (*server, error) {
 	cfg = rest.CopyConfig(cfg)
-	cfg.Timeout = 0 // it would end watches
+	cfg.Timeout = 0 // a timeout would end watches
 	cfg.DisableCompression = true
 	if cfg.UserAgent == "" {
 		cfg.UserAgent = "reckon-recorder"
@@ -63,7 +62,8 @@ func newServer(cfg *rest.Config) (*server, error) {
 	return &server{base: base, http: client}, nil
 }
 
-// get opens the answer to a GET of a resource. A refusal is an API status error.
+// get sends a GET for a resource and returns the response body. Any status other than 200 becomes
+// an API status error.
 func (s *server) get(ctx context.Context, res Resource, accept string, query url.Values) (io.ReadCloser, error) {
 	u := *s.base
 	u.Path = path.Join("/", u.Path, resourcePath(res))
@@ -96,7 +96,7 @@ func resourcePath(res Resource) string {
 	return path.Join(root, res.GVR.Version, "namespaces", res.Namespace, res.GVR.Resource)
 }
 
-// statusError makes an API error of a refusal, which may not hold a Status.
+// statusError converts an error response to an API error, even if the body is not a Status.
 func statusError(code int, text []byte) error {
 	var st metav1.Status
 	if err := json.Unmarshal(text, &st); err != nil || st.Kind != "Status" {
@@ -108,9 +108,8 @@ func statusError(code int, text []byte) error {
 	return &apierrors.StatusError{ErrStatus: st}
 }
 
-// list calls each with every object of the resource and returns the version of
-// the list, which is consistent: as of now or later. The object's bytes are
-// each's to keep.
+// list does a consistent list, calls each for every object, and returns the list's resourceVersion.
+// each may retain the bytes.
 func (s *server) list(ctx context.Context, res Resource, accept string, each func(object []byte) error) (version uint64, err error) {
 	query := url.Values{"limit": {strconv.Itoa(pageSize)}}
 	for {
@@ -171,8 +170,7 @@ func eachElement(array []byte, each func([]byte) error) error {
 	return it.err
 }
 
-// watch opens the stream of changes after a version. It is established when
-// this returns: the server has answered.
+// watch starts a watch after the given resourceVersion and returns once the server has responded.
 func (s *server) watch(ctx context.Context, res Resource, version uint64) (*stream, error) {
 	body, err := s.get(ctx, res, acceptWhole, url.Values{
 		"watch":               {"true"},
@@ -194,8 +192,8 @@ type stream struct {
 	long   []byte
 }
 
-// next returns one event, valid until the next call. io.EOF means that the
-// server ended the watch in order; every other error, that it was cut.
+// next returns one event, valid until the next call. io.EOF means that the server ended the watch
+// cleanly; any other error means that it was interrupted.
 func (s *stream) next() ([]byte, error) {
 	text, err := s.lines.ReadSlice('\n')
 	if err == nil {

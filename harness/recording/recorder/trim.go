@@ -6,24 +6,25 @@ import (
 	"strconv"
 )
 
-// Trim appends the part of an API object that is worth recording to dst. Both
-// are JSON; the object must not be changed.
+// Trim appends to dst the JSON of object without the fields that need not be recorded. It must not
+// modify object.
 type Trim func(dst, object []byte) ([]byte, error)
 
-// TrimObject keeps all but managedFields and kubectl's last applied copy.
+// TrimObject removes managedFields and kubectl's last-applied-configuration annotation.
 func TrimObject(dst, object []byte) ([]byte, error) { return objectRule.append(dst, object) }
 
-// TrimPod keeps identity, labels, annotations, owners, where a pod runs, its
-// readiness gates and what its status says about readiness and restarts.
+// TrimPod keeps a pod's identity, labels, annotations, owners, node, readiness gates, and its
+// readiness and restart status.
 func TrimPod(dst, object []byte) ([]byte, error) { return podRule.append(dst, object) }
 
-// TrimForeign is for what is somebody's: managedFields stay, which say who wrote, and of pods'
-// templates what tells them apart. Values of the environment and the like do not.
+// TrimUserObject trims an object that belongs to the user. It keeps managedFields, which identify
+// writers, and enough of the pod template to distinguish revisions. It drops environment values and
+// the rest of the pod spec.
 func TrimForeign(dst, object []byte) ([]byte, error) { return foreignRule.append(dst, object) }
 
-// rule says which members of an object stay. A listed member with a rule of
-// its own is trimmed by it (each element, if it is an array). A listed member
-// without one stays or goes, and an unlisted one goes or stays.
+// trimRule selects the members of a JSON object to keep. A listed member with its own rule is
+// trimmed by that rule (each element, for an array). For the other members, listed is an allowlist
+// if keep is true and a denylist otherwise.
 type rule struct {
 	keep   bool
 	listed map[string]*rule
@@ -31,7 +32,7 @@ type rule struct {
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// The rules are constants: nothing changes them.
+// The rules are never modified.
 var (
 	objectRule = drop(of{
 		"metadata": drop(of{"managedFields": nil, "annotations": drop(of{lastApplied: nil})}),
@@ -99,7 +100,7 @@ func (r *rule) append(dst, value []byte) ([]byte, error) {
 	return append(dst, open+2), it.err
 }
 
-// identity is what of an object's metadata the recorder itself needs.
+// identity is the object metadata that the recorder itself needs.
 type identity struct {
 	namespace, name []byte
 	version         uint64
@@ -138,13 +139,13 @@ func readIdentity(metadata []byte) (id identity, err error) {
 	return id, nil
 }
 
-// key appends the object's place in a live view, namespace/name.
+// key appends the object's cache key, namespace/name, to dst.
 func (id identity) key(dst []byte) []byte {
 	return append(append(append(dst, id.namespace...), '/'), id.name...)
 }
 
-// event takes one line of a watch apart. What the API server sends is cut
-// without a look at the object, which Trim will walk anyway.
+// splitEvent splits a watch event into its type and object. For the API server's usual layout it
+// does not scan the object, which Trim scans anyway.
 func event(line []byte) (kind, object []byte, err error) {
 	line = bytes.TrimSpace(line)
 	if rest, ok := bytes.CutPrefix(line, []byte(`{"type":"`)); ok {
@@ -156,7 +157,7 @@ func event(line []byte) (kind, object []byte, err error) {
 	return eventOfMembers(line)
 }
 
-// eventOfMembers reads an event however it is spaced and ordered.
+// parseEvent parses a watch event with any whitespace and member order.
 func eventOfMembers(line []byte) (kind, object []byte, err error) {
 	it := walk(line)
 	for it.next() && err == nil {

@@ -16,18 +16,18 @@ import (
 const (
 	minBackoff = 50 * time.Millisecond
 	maxBackoff = time.Second
-	// unservedTries is how often a resource may be unknown at the start: a
-	// custom resource is served some moments after it says so.
+	// unservedTries is how many NotFound responses are tolerated at startup. A custom resource is
+	// served shortly after its CRD reports that it is established.
 	unservedTries = 5
-	// openLimit bounds the wait for the server's answer to a watch.
+	// openLimit is the timeout for the server's response to a watch request.
 	openLimit = 15 * time.Second
 )
 
-// errNoAnswer: the server took the request for a watch and said nothing.
+// errNoResponse means that the server did not respond to a watch request in time.
 var errNoAnswer = fmt.Errorf("the server did not answer within %s", openLimit)
 
-// watch records one resource: it lists, follows the changes, resumes at the
-// version it had when cut off, and lists anew when that version has expired.
+// watch records one resource. It lists, watches, resumes from the last resourceVersion after an
+// interruption, and relists when that version has expired.
 type watch struct {
 	r    *Recorder
 	srv  *server
@@ -36,9 +36,9 @@ type watch struct {
 	live *live
 	gap  gap
 
-	// Of the goroutine that runs the watch.
+	// Only the watch goroutine uses these fields.
 	scratch []byte
-	lasting bool // the current stream has proved to last
+	lasting bool // the current stream has delivered an event
 }
 
 func newWatch(r *Recorder, srv *server, res Resource) *watch {
@@ -51,8 +51,8 @@ func newWatch(r *Recorder, srv *server, res Resource) *watch {
 	return &watch{r: r, srv: srv, res: res, name: res.Name(), live: newLive()}
 }
 
-// run records until ctx ends. It reports once, when the watch is established
-// or cannot be; startCtx bounds that.
+// run records until ctx ends. It calls ready once, when the watch is established, has failed, or
+// startCtx has ended.
 func (w *watch) run(ctx, startCtx context.Context, ready func(error)) {
 	defer w.live.end()
 	defer w.endGap()
@@ -115,8 +115,7 @@ func (w *watch) resume(ctx context.Context, listed *bool) error {
 	return w.follow(ctx, s)
 }
 
-// open establishes a watch that lasts as long as ctx. openCtx bounds the wait
-// for the server's answer.
+// open starts a watch that lasts until ctx ends. openCtx limits the wait for the server's response.
 func (w *watch) open(ctx, openCtx context.Context) (*stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	detach := context.AfterFunc(openCtx, cancel)
@@ -137,8 +136,8 @@ func (w *watch) open(ctx, openCtx context.Context) (*stream, error) {
 	return s, nil
 }
 
-// follow records the events of an established watch until it ends. Meanwhile
-// the gap, if one is open, is closed as soon as the backlog is worked off.
+// follow records the events of an established watch until it ends. It closes an open gap as soon as
+// the backlog is processed.
 func (w *watch) follow(ctx context.Context, s *stream) error {
 	followed, cancel := context.WithCancel(ctx)
 	caught := make(chan struct{})
@@ -183,7 +182,7 @@ var changes = map[string]recording.Change{
 	"ADDED": recording.Added, "MODIFIED": recording.Modified, "DELETED": recording.Deleted,
 }
 
-// decode reads an event; that of a bookmark has a version and no change.
+// decode parses a watch event. A bookmark yields a state with a version and no Change.
 func (w *watch) decode(line []byte, at time.Duration) (State, error) {
 	kind, object, err := event(line)
 	if err != nil {
@@ -199,7 +198,7 @@ func (w *watch) decode(line []byte, at time.Duration) (State, error) {
 	return w.state(change, object, at)
 }
 
-// state makes the state of an object, trimmed, in memory of its own.
+// state returns an ObjectState with a trimmed copy of object.
 func (w *watch) state(change recording.Change, object []byte, at time.Duration) (State, error) {
 	id, err := identify(object)
 	if err != nil {
@@ -217,9 +216,8 @@ func (w *watch) state(change recording.Change, object []byte, at time.Duration) 
 	return state, nil
 }
 
-// list records every object as listed and, if the resource was listed before,
-// what has gone since as deleted. When exactly that went is unknown: it gets
-// the version of the list.
+// list records every object as Listed. On a relist it also records missing objects as Deleted, at
+// the list's resourceVersion because the real one is unknown.
 func (w *watch) list(ctx context.Context) error {
 	w.gap.lose()
 	var states []State
@@ -263,16 +261,17 @@ func (w *watch) pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// expired: the server no longer knows what came after the version we had.
+// isExpired reports whether the watch's resourceVersion is too old to resume from.
 func expired(err error) bool { return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) }
 
-// refused: no further try will be answered differently.
+// isPermanent reports whether retrying cannot fix err.
 func refused(err error) bool {
 	return apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err) ||
 		apierrors.IsMethodNotSupported(err) || apierrors.IsBadRequest(err) || apierrors.IsNotAcceptable(err)
 }
 
-// orderly: the server itself ended the stream, so it was alive until then.
+// endedByServer reports whether the server ended the stream, which proves that it worked until
+// then.
 func orderly(err error) bool {
 	var status apierrors.APIStatus
 	return err == io.EOF || errors.As(err, &status)

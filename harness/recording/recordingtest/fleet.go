@@ -6,8 +6,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Fleet makes the facts of proxies that a test makes up, with the ages of their
-// connections. Times are those of the events and of their receipt.
+// ConnectionEvents builds proxy and replica records for tests and fills in connection ages. Each
+// record's receipt time equals its event time.
 type Fleet struct {
 	Facts []recording.Fact
 
@@ -15,12 +15,12 @@ type Fleet struct {
 	replica map[string]string
 }
 
-// NewFleet has no proxies yet.
+// NewConnectionEvents returns an empty builder.
 func NewFleet() *Fleet {
 	return &Fleet{since: map[string]time.Duration{}, replica: map[string]string{}}
 }
 
-// Begin makes proxies.
+// Begin starts proxies.
 func (f *Fleet) Begin(at time.Duration, proxies ...string) *Fleet {
 	for _, proxy := range proxies {
 		f.add(at, recording.Connection{Event: recording.Begun, Proxy: proxy})
@@ -37,19 +37,20 @@ func (f *Fleet) Connect(at time.Duration, replica string, proxies ...string) *Fl
 	return f
 }
 
-// GoAway asks proxies to leave their replicas.
+// GoAway sends a GOAWAY to proxies.
 func (f *Fleet) GoAway(at time.Duration, proxies ...string) *Fleet {
 	return f.ofOpen(at, recording.Connection{Event: recording.GoAway}, proxies)
 }
 
-// Close ends the connections of proxies, with gRPC's code or by the proxy if empty.
+// Close closes the proxies' connections with a gRPC code. An empty code means that the proxy closed
+// it.
 func (f *Fleet) Close(at time.Duration, code string, proxies ...string) *Fleet {
 	f.ofOpen(at, recording.Connection{Event: recording.Closed, Code: code}, proxies)
 	f.forget(proxies)
 	return f
 }
 
-// Reject refuses proxies.
+// Reject adds a rejected connection attempt for each proxy.
 func (f *Fleet) Reject(at time.Duration, code string, proxies ...string) *Fleet {
 	for _, proxy := range proxies {
 		f.add(at, recording.Connection{Event: recording.Rejected, Proxy: proxy, Code: code})
@@ -57,14 +58,14 @@ func (f *Fleet) Reject(at time.Duration, code string, proxies ...string) *Fleet 
 	return f
 }
 
-// Leave ends proxies.
+// Leave stops proxies.
 func (f *Fleet) Leave(at time.Duration, proxies ...string) *Fleet {
 	f.ofOpen(at, recording.Connection{Event: recording.Left}, proxies)
 	f.forget(proxies)
 	return f
 }
 
-// Replica tells of replicas of istiod.
+// Replica adds a lifecycle event for each named istiod replica.
 func (f *Fleet) Replica(at time.Duration, event recording.ReplicaEvent, names ...string) *Fleet {
 	for _, name := range names {
 		f.Facts = append(f.Facts, recording.Fact{T: int64(at), Replica: &recording.Replica{Name: name, Event: event, AtNS: int64(at)}})

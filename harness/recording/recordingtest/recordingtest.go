@@ -1,4 +1,4 @@
-// Package recordingtest is for tests: recordings of facts that a test makes up.
+// Package recordingtest builds synthetic recordings for tests.
 package recordingtest
 
 import (
@@ -9,7 +9,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Of writes the facts to a recording of that length and opens it, until the test ends.
+// NewReader writes the records to an in-memory recording of length end and opens it. The reader is
+// closed when the test ends.
 func Of(t testing.TB, end time.Duration, facts ...recording.Fact) *recording.Reader {
 	t.Helper()
 	var file bytes.Buffer

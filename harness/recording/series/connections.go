@@ -9,63 +9,63 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Fleet is what became of proxies, of their connections to istiod and of its
-// replicas.
+// ConnectionHistory is the history of the proxies' connections and of istiod's replicas during a
+// run.
 type Fleet struct {
-	// Connections are all that there ever were, in the order of their begins.
+	// Connections lists every connection, ordered by start time.
 	Connections []Connection
-	// Absences are the times for which a proxy had no connection, in the order of
-	// their begins.
+	// Disconnections lists the periods in which a proxy had no connection, ordered by start time.
 	Absences []Absence
-	// Attempts are those in which a replica accepted a connection, in the order in which they
-	// were over. Older recordings have none.
+	// Attempts lists the connection attempts that reached a replica, ordered by end time. Older
+	// recordings have none.
 	Attempts []Attempt
-	// Replicas are in the order in which they were first told of.
+	// Replicas lists the replicas in order of first appearance.
 	Replicas []Replica
-	// Service is what led connections to the replicas, where they are pods behind a
-	// Service; nil where they are not.
+	// Service holds the EndpointSlice changes and kube-proxy log of istiod's Service. It is nil if
+	// the replicas are not pods behind a Service.
 	Service *kubeproxy.Record
-	// Loads are the connections to each replica over time, by the names of the
-	// replicas. A replica that was Ready and had none is there too.
+	// PerReplica holds one series of open connections per replica, sorted by name. It includes
+	// Ready replicas that never had a connection.
 	Loads []*Series
 }
 
-// Connection is a proxy's connection, from the first answer of its stream to its end.
+// Connection is a proxy's connection, from its stream's first response to its end.
 type Connection struct {
 	Proxy string
-	// Replica is empty if it did not say who it is.
+	// Replica is empty if the replica did not identify itself.
 	Replica  string
 	From, To time.Duration
-	// Admission is how long before From the replica had accepted it; 0 where that was not
+	// Admission is the time from the replica accepting the connection until From, or 0 if not
 	// recorded.
 	Admission time.Duration
-	// Asked is when the server asked the proxy to leave, if it did.
+	// GoAwayAt is when the server sent GOAWAY, or 0 if it did not.
 	Asked   time.Duration
 	Because Ending
-	// Code is that of gRPC, of a connection that its proxy did not end.
+	// Code is the gRPC status code. It is empty if the proxy closed the connection.
 	Code string
 }
 
-// Age is how old it became, or is at the end of the recording.
+// Age returns the connection's age when it closed or the recording ended.
 func (c *Connection) Age() time.Duration { return c.To - c.From }
 
-// Ending is why a connection ended.
+// EndReason is the reason why a connection ended.
 type Ending string
 
 const (
-	// StillOpen: it was there at the end of the recording.
+	// StillOpen means that the connection was open at the end of the recording.
 	StillOpen Ending = "open"
-	// WithProxy: it ended because the proxy left.
+	// ProxyStopped means that the proxy shut down.
 	WithProxy Ending = "proxy left"
-	// AfterGoAway: the server had asked the proxy to leave, whoever of them ended it then.
+	// AfterGoAway means that either side closed the connection after a GOAWAY.
 	AfterGoAway Ending = "goaway"
-	// ByProxy: the proxy ended it unasked, after the rest of a life that began before.
+	// ClosedByProxy means that the proxy closed the connection without a GOAWAY, to simulate one
+	// that was opened before the run.
 	ByProxy Ending = "by proxy"
-	// Lost: it broke.
+	// Lost means that the connection broke.
 	Lost Ending = "lost"
 )
 
-// Attempt is one to connect, until the replica admitted the stream or refused it.
+// Attempt is one connection attempt, until the replica admitted or rejected the stream.
 type Attempt struct {
 	Replica  string
 	From, To time.Duration
@@ -74,34 +74,35 @@ type Attempt struct {
 	Admitted bool
 }
 
-// Absence is a time for which a proxy had no connection.
+// Disconnection is a period in which a proxy had no connection.
 type Absence struct {
 	Proxy    string
 	From, To time.Duration
-	// Over: it ended with a connection, and not with the proxy or the recording.
+	// Reconnected is true if the period ended with a connection, and false if the proxy or the
+	// recording stopped first.
 	Over bool
-	// Rejects is how many attempts were in vain.
+	// Rejects is the number of failed attempts.
 	Rejects int
 }
 
-// Replica is a replica of istiod.
+// Replica is the history of one istiod replica.
 type Replica struct {
 	Name string
-	// Ready are the times for which it was.
+	// Ready lists the intervals in which the replica was Ready.
 	Ready []Interval
-	// Gone is when it ended, How it was taken away.
+	// Gone is when the replica terminated. How is the method used to remove it.
 	Gone time.Duration
 	How  string
 	gone bool
-	// Stopped is when its pod was said to have ended; 0 if that was not said.
+	// Stopped is when the kubelet reported the pod as terminated, or 0 if it did not.
 	Stopped time.Duration
 }
 
-// Ended says whether it is gone at the end of the recording.
+// Ended reports whether the replica was gone at the end of the recording.
 func (r *Replica) Ended() bool { return r.gone }
 
-// Lifetimes are the ages of the connections that ended inside the interval for one
-// of the reasons, sorted.
+// Lifetimes returns the sorted ages of the connections that ended in the interval for one of the
+// given reasons.
 func (f *Fleet) Lifetimes(in Interval, because ...Ending) []time.Duration {
 	var out []time.Duration
 	for i := range f.Connections {
@@ -113,8 +114,8 @@ func (f *Fleet) Lifetimes(in Interval, because ...Ending) []time.Duration {
 	return out
 }
 
-// Without is how long each proxy had no connection inside the interval, of those
-// that had none for any time.
+// DisconnectedTime returns how long each proxy had no connection during the interval. Proxies that
+// stayed connected are omitted.
 func (f *Fleet) Without(in Interval) map[string]time.Duration {
 	out := map[string]time.Duration{}
 	for _, a := range f.Absences {
@@ -125,16 +126,15 @@ func (f *Fleet) Without(in Interval) map[string]time.Duration {
 	return out
 }
 
-// AgeColumn is how many connections have which age at an instant.
+// AgeColumn is a histogram of connection ages at one instant.
 type AgeColumn struct {
 	At time.Duration
-	// Counts has the connections of at least i and less than i+1 times the width.
+	// Counts[i] is the number of connections with an age in [i*width, (i+1)*width).
 	Counts []int
 }
 
-// Ages are the ages of the open connections at the begin of the interval and every
-// so often after it, in steps of width: the columns of a heat strip. All have as
-// many counts as the oldest connection needs.
+// Ages returns the columns of a heat map of connection ages: one histogram with bucket size width
+// for each step of the interval. All columns have the same number of buckets.
 func (f *Fleet) Ages(in Interval, every, width time.Duration) []AgeColumn {
 	if every <= 0 || width <= 0 || in.To < in.From {
 		return nil
@@ -162,14 +162,14 @@ func (f *Fleet) Ages(in Interval, every, width time.Duration) []AgeColumn {
 	return out
 }
 
-// fleetEvent is a fact about the fleet, at the time at which it happened.
+// meshEvent is a connection or replica event at the time when it happened.
 type fleetEvent struct {
 	t          time.Duration
 	connection *recording.Connection
 	replica    *recording.Replica
 }
 
-// account goes through the events of a fleet in order.
+// historyBuilder builds a ConnectionHistory from events in time order.
 type account struct {
 	fleet   Fleet
 	changes []change
@@ -177,16 +177,16 @@ type account struct {
 
 	proxies  map[string]*proxyAccount
 	order    []*proxyAccount
-	replicas map[string]int // place in fleet.Replicas
+	replicas map[string]int // index into the history's Replicas
 	ready    map[string]bool
 }
 
-// proxyAccount is one proxy as it is.
+// proxyState is the current state of one proxy.
 type proxyAccount struct {
 	name    string
 	there   bool
-	current int // place of its connection, -1 for none
-	absent  int // place of its absence, -1 for none
+	current int // index of its open connection, or -1
+	absent  int // index of its ongoing disconnection, or -1
 	last    time.Duration
 }
 
@@ -214,8 +214,8 @@ func (a *account) take(e *fleetEvent) {
 	p.last = e.t
 }
 
-// connection takes an event of a proxy. One that cannot have been leaves a gap since
-// the proxy's last, and the proxy as the event says that it is.
+// connection applies a proxy event. An event that contradicts the proxy's state is still applied,
+// and adds a gap since the proxy's previous event.
 func (a *account) connection(p *proxyAccount, t time.Duration, c *recording.Connection, ref string) {
 	if why := p.impossible(a, c); why != "" {
 		a.gaps = append(a.gaps, Gap{Resource: recording.Connections, From: p.last, To: t, Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
@@ -260,7 +260,7 @@ func (a *account) connection(p *proxyAccount, t time.Duration, c *recording.Conn
 	}
 }
 
-// impossible says why an event cannot have happened to a proxy as it is.
+// invalidReason returns why the event contradicts the proxy's state, or "" if it does not.
 func (p *proxyAccount) impossible(a *account, c *recording.Connection) string {
 	open := p.current >= 0
 	switch c.Event {
@@ -355,7 +355,7 @@ func (a *account) replica(t time.Duration, e *recording.Replica) {
 	a.change(c)
 }
 
-// close ends what is still under way at the end of the recording.
+// close ends all open intervals at the end of the recording.
 func (a *account) close(end time.Duration) {
 	for _, p := range a.order {
 		if p.current >= 0 {

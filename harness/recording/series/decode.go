@@ -8,11 +8,9 @@ import (
 	"strings"
 )
 
-// decoder reads the views of objects to the same result as json.Unmarshal, which
-// would be most of the time that judging takes: what a view has no field for,
-// most of an object, is skipped without a look, and plain strings are copied,
-// those that were seen before not even that. The text must be JSON, which
-// recording.Reader has seen to.
+// decoder is a faster equivalent of json.Unmarshal for View; json.Unmarshal would dominate
+// evaluation time. It skips the members that View has no field for and interns plain strings. The
+// input must be valid JSON, which recording.Reader guarantees.
 type decoder struct {
 	text []byte
 	at   int
@@ -20,7 +18,7 @@ type decoder struct {
 	seen map[string]string
 }
 
-// mostSeen bounds the strings that are remembered, and longestSeen each.
+// Limits on the number and the length of interned strings.
 const (
 	mostSeen    = 1000
 	longestSeen = 100
@@ -35,7 +33,7 @@ func (d *decoder) decode(text []byte, into *View) error {
 	return json.Unmarshal(text, into)
 }
 
-// viewFields are the fields of the structs in a View, by name in lower case.
+// viewFields maps each struct type in a View to its field indexes by lowercase JSON name.
 var viewFields = fieldsOf(reflect.TypeFor[View](), map[reflect.Type]map[string]int{})
 
 func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect.Type]map[string]int {
@@ -58,8 +56,8 @@ func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect
 	return known
 }
 
-// value reads the next value: here what views consist of, by encoding/json what
-// is rare. After an error, encoding/json is to read the whole.
+// value decodes the next value, using encoding/json for rare types. After an error the caller must
+// decode the whole text with encoding/json.
 func (d *decoder) value(v reflect.Value) error {
 	first := d.next()
 	switch kind := v.Kind(); {
@@ -109,7 +107,7 @@ func (d *decoder) object(v reflect.Value) error {
 			return errUnusual
 		}
 		d.name = append(d.name[:0], key[1:len(key)-1]...)
-		for i, c := range d.name { // encoding/json is not particular about case
+		for i, c := range d.name { // encoding/json matches keys case-insensitively
 			if 'A' <= c && c <= 'Z' {
 				d.name[i] += 'a' - 'A'
 			}
@@ -136,13 +134,14 @@ func (d *decoder) array(v reflect.Value) error {
 	return nil
 }
 
-// errUnusual: what is for encoding/json to read.
+// errUnusual makes decode fall back to encoding/json.
 var errUnusual = errors.New("unusual JSON")
 
-// open goes into an object or array.
+// open skips the opening bracket of an object or array.
 func (d *decoder) open() { d.at++ }
 
-// more goes to the next member or element, or leaves after the last.
+// more advances to the next member or element. After the last one it skips the closing bracket and
+// returns false.
 func (d *decoder) more() bool {
 	if d.next() == ',' {
 		d.at++
@@ -162,7 +161,7 @@ func (d *decoder) key() []byte {
 	return key
 }
 
-// str is the text of a plain string.
+// str unquotes and interns a plain string.
 func (d *decoder) str(quoted []byte) string {
 	text := quoted[1 : len(quoted)-1]
 	if len(text) > longestSeen {
@@ -179,7 +178,7 @@ func (d *decoder) str(quoted []byte) string {
 	return s
 }
 
-// digits says whether a number is a natural one of no great size.
+// isSmallUint reports whether text consists of one to nine decimal digits.
 func digits(text []byte) bool {
 	for _, c := range text {
 		if c < '0' || c > '9' {
@@ -189,7 +188,7 @@ func digits(text []byte) bool {
 	return 0 < len(text) && len(text) < 10
 }
 
-// plain says whether a string is written as it is meant.
+// isPlainASCII reports whether a JSON string is ASCII without escapes.
 func plain(quoted []byte) bool {
 	for _, c := range quoted {
 		if c == '\\' || c >= 0x80 {

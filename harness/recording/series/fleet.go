@@ -9,37 +9,36 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// FromFleet reads a state series off the connections of proxies and the replicas of
-// istiod: a point whenever the value changes, at the times at which things happened.
+// FromMesh defines a state series over proxy connections and istiod replicas. It has a point at
+// each event time at which the value changes.
 type FromFleet struct {
 	Value FleetValue
-	// Over is how much of the time before an instant FleetState.Last counts: a window
-	// that slides. 0 counts all since the first event.
+	// Window is the length of the sliding window that MeshState.Last covers. 0 covers all events so
+	// far.
 	Over time.Duration
-	// Every makes a point at the end of each interval of this length, from t = 0 on,
-	// and Last counts what happened in the interval. It takes the place of Over.
+	// Every replaces the sliding window with fixed intervals of this length from t = 0. The series
+	// is evaluated at the end of each, and Last covers that interval.
 	Every time.Duration
 }
 
-// FleetValue is a number that says something of the fleet at an instant. ok is false
-// where it says nothing, such as how even no connections are: the last value stays
-// in force, and where there was one the time without is a gap of the series.
+// MeshValue computes a value from the mesh state. ok is false if the value is undefined, such as
+// the CoV of zero connections. The series then keeps its previous value, if any, and gets a gap.
 type FleetValue func(*FleetState) (value float64, ok bool)
 
-// FleetState is what there is at an instant.
+// MeshState is the state of the proxies and istiod replicas at one instant.
 type FleetState struct {
-	// Proxies is how many there are, Open how many of them have a connection.
+	// Proxies is the number of proxies, and Open the number that are connected.
 	Proxies, Open int
-	// Last counts events of the series' window.
+	// Last counts the events in the series' window.
 	Last FleetEvents
-	// Span is the length of that window, 0 for all since the first event.
+	// Span is the length of that window, or 0 if it covers all events so far.
 	Span time.Duration
 
 	connections map[string]int // by replica, without zeros
 	ready, hung map[string]bool
 }
 
-// FleetEvents counts what happened to connections.
+// ConnectionCounts counts connection events by type.
 type FleetEvents struct{ Connects, GoAways, Closes, Rejects int }
 
 func (e *FleetEvents) add(kind recording.ConnectionEvent, times int) {
@@ -55,15 +54,15 @@ func (e *FleetEvents) add(kind recording.ConnectionEvent, times int) {
 	}
 }
 
-// Connections is how many are open to a replica; the empty name is that of replicas
-// that did not say who they are.
+// Connections returns the number of open connections to a replica. The empty name stands for
+// replicas that did not identify themselves.
 func (s *FleetState) Connections(replica string) int { return s.connections[replica] }
 
-// Ready is how many replicas are Ready.
+// Ready returns the number of Ready replicas.
 func (s *FleetState) Ready() int { return len(s.ready) }
 
-// Without is how many proxies have no control plane: no connection, or one to a replica
-// that hangs.
+// WithoutControlPlane returns the number of proxies that are disconnected or connected to a hung
+// replica.
 func (s *FleetState) Without() int {
 	n := s.Proxies - s.Open
 	for name := range s.hung {
@@ -72,15 +71,14 @@ func (s *FleetState) Without() int {
 	return n
 }
 
-// Unplaced is how many connections are open to no Ready replica: to one that does
-// not accept any more, that is gone without a sign of it, or that is not known.
+// OnUnreadyReplicas returns the number of open connections to replicas that are not Ready, have
+// silently died, or are unknown.
 func (s *FleetState) Unplaced() int {
 	sum, _, _ := s.loads()
 	return s.Open - sum
 }
 
-// loads are the sum, the sum of squares and the maximum of the connections to Ready
-// replicas.
+// loads returns the sum, sum of squares and maximum of the Ready replicas' connection counts.
 func (s *FleetState) loads() (sum, squares, most int) {
 	for name := range s.ready {
 		n := s.connections[name]
@@ -89,8 +87,8 @@ func (s *FleetState) loads() (sum, squares, most int) {
 	return sum, squares, most
 }
 
-// CoV is how uneven the connections are over the Ready replicas: the population's
-// standard deviation by the mean, in percent. Replicas without any count.
+// CoV returns the coefficient of variation (population standard deviation over mean) of the Ready
+// replicas' connection counts, in percent. Replicas with no connections are included.
 func (s *FleetState) CoV() (percent float64, ok bool) {
 	sum, squares, _ := s.loads()
 	if sum == 0 {
@@ -101,7 +99,7 @@ func (s *FleetState) CoV() (percent float64, ok bool) {
 	return 100 * math.Sqrt(variance) / mean, true
 }
 
-// MaxMean is the most connections of a Ready replica by their mean.
+// MaxOverMean returns the highest connection count of a Ready replica divided by the mean.
 func (s *FleetState) MaxMean() (ratio float64, ok bool) {
 	sum, _, most := s.loads()
 	if sum == 0 {
@@ -110,18 +108,18 @@ func (s *FleetState) MaxMean() (ratio float64, ok bool) {
 	return float64(most*len(s.ready)) / float64(sum), true
 }
 
-// change is one event in an order in which it can have happened.
+// change is one validated update of a MeshState.
 type change struct {
 	t   time.Duration
 	ref string
-	// kind is what happened to a connection, if anything.
+	// kind is the connection event, if any.
 	kind recording.ConnectionEvent
-	// proxies came or went, and connections to a replica.
+	// proxies and open are the changes in the number of proxies and of connections to replica.
 	proxies, open int
 	replica       string
-	// ready and unready name a replica that became so.
+	// ready and unready name a replica whose readiness changed.
 	ready, unready string
-	// hangs: the one that became unready keeps its connections, and serves none.
+	// hangs is true if the unready replica keeps its connections open without serving them.
 	hangs bool
 }
 
@@ -142,7 +140,7 @@ func (s *FleetState) apply(c *change) {
 	delete(s.ready, c.unready)
 }
 
-// finishFleet puts events in order, finds what cannot have been, and reads the series.
+// finishMesh sorts the mesh events, adds gaps for inconsistent ones, and computes the mesh series.
 func (b *builder) finishFleet() {
 	if len(b.fleet) == 0 {
 		return
@@ -172,8 +170,7 @@ func (b *builder) finishFleet() {
 	}
 }
 
-// fleetWay is one way of going through the events; all series that go the same way
-// are read at once.
+// windowKey groups the series that use the same window, so that they are computed together.
 type fleetWay struct{ over, every time.Duration }
 
 func (b *builder) walk(way fleetWay, readers []int, changes []change) {
@@ -189,17 +186,16 @@ func (b *builder) walk(way fleetWay, readers []int, changes []change) {
 	}
 }
 
-// walker goes through events in order.
+// walker replays changes in order to compute a group of series.
 type walker struct {
 	*builder
 	readers []int
 	state   FleetState
-	// holes are since when the readers have no value again.
+	// holes holds, for each series, the point since which it has been undefined.
 	holes []*Point
 }
 
-// instants reads the series after each instant at which something happened or left
-// the window.
+// instants evaluates the series whenever an event occurs or leaves the window.
 func (w *walker) instants(over time.Duration, changes []change) {
 	oldest := 0
 	for next := 0; next < len(changes) || over > 0 && oldest < next; {
@@ -227,7 +223,8 @@ func (w *walker) instants(over time.Duration, changes []change) {
 	}
 }
 
-// intervals reads the series at the end of each interval from that of the first event on.
+// intervals evaluates the series at the end of each interval, starting with that of the first
+// event.
 func (w *walker) intervals(every time.Duration, changes []change) {
 	next := 0
 	for edge := (changes[0].t/every + 1) * every; edge <= w.set.End; edge += every {
@@ -258,7 +255,7 @@ func (w *walker) points(at Point) {
 	}
 }
 
-// fill says of a time without a value that there was none.
+// addGap records a period in which series i was undefined.
 func (w *walker) fill(i int, hole *Point, until time.Duration) {
 	if hole == nil {
 		return
@@ -269,7 +266,7 @@ func (w *walker) fill(i int, hole *Point, until time.Duration) {
 	})
 }
 
-// perReplica makes a series of the connections to each replica.
+// perReplica builds a series of open connections for each replica.
 func (b *builder) perReplica(changes []change) {
 	byName := map[string]*Series{}
 	counts := map[string]int{}

@@ -6,14 +6,14 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Histogram merges the latencies of intervals by adding up their buckets, which
-// loses nothing: all have the same ones, those of recording.BucketOf.
+// Histogram merges latency histograms by adding their buckets. This is lossless because all use the
+// buckets of recording.BucketOf.
 type Histogram struct {
 	counts []int64 // by recording.BucketIndex
 	n      int64
 }
 
-// Add counts n latencies of a bucket, which any of its values names; below 0 takes away.
+// Add adds n to the bucket that contains us microseconds. A negative n subtracts.
 func (h *Histogram) Add(us, n int64) {
 	i := recording.BucketIndex(us)
 	if missing := i + 1 - len(h.counts); missing > 0 {
@@ -23,10 +23,10 @@ func (h *Histogram) Add(us, n int64) {
 	h.n += n
 }
 
-// N is how many latencies are counted.
+// N returns the total count.
 func (h *Histogram) N() int64 { return h.n }
 
-// Buckets are those that hold any, in order, as a recording has them.
+// Buckets returns the non-empty buckets in ascending order.
 func (h *Histogram) Buckets() []recording.Bucket {
 	var out []recording.Bucket
 	for i, n := range h.counts {
@@ -38,12 +38,12 @@ func (h *Histogram) Buckets() []recording.Bucket {
 	return out
 }
 
-// Quantile is a value of which all is known that a histogram knows: it is US or
-// greater, and less than US + Width. Both are microseconds.
+// Quantile is the bucket that contains a quantile. The true value is in [US, US+Width)
+// microseconds.
 type Quantile struct{ US, Width int64 }
 
-// Quantile is the smallest latency that at least the part q of all, 0 to 1, does
-// not pass; 1 is the greatest. ok is false where nothing was counted.
+// Quantile returns the bucket of the q-quantile, for q from 0 to 1 (the maximum). It returns false
+// if the histogram is empty.
 func (h *Histogram) Quantile(q float64) (Quantile, bool) {
 	if h.n <= 0 {
 		return Quantile{}, false
@@ -56,5 +56,5 @@ func (h *Histogram) Quantile(q float64) (Quantile, bool) {
 			return Quantile{low, width}, true
 		}
 	}
-	return Quantile{}, false // counts below zero, of a client that tells so
+	return Quantile{}, false // a faulty client reported negative counts
 }

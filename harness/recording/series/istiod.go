@@ -2,37 +2,36 @@ package series
 
 import "time"
 
-// Names of the series that FleetDefinitions defines.
+// Names of the series that MeshDefinitions defines.
 const (
-	// ProxiesName is how many proxies there are, ConnectedName how many of them have a
-	// connection, and WithoutName how many have no control plane.
+	// ProxiesName counts all proxies, ConnectedName the connected ones, and WithoutControlPlaneName
+	// those with no working connection.
 	ProxiesName   = "proxies"
 	ConnectedName = "proxies.connected"
 	WithoutName   = "proxies.without"
-	// ReadyName is how many replicas of istiod are Ready.
+	// ReadyReplicasName counts istiod's Ready replicas.
 	ReadyName = "istiod.ready"
-	// UnplacedName is how many connections are open to no Ready replica.
+	// OnUnreadyReplicasName counts open connections to replicas that are not Ready.
 	UnplacedName = "connections.unplaced"
-	// CoVName is how uneven the connections are over the Ready replicas, in percent of
-	// their mean, MaxMeanName the most of one of them by the mean.
+	// CoVName is the coefficient of variation of connections per Ready replica, in percent.
+	// MaxOverMeanName is their maximum divided by their mean.
 	CoVName     = "connections.cov"
 	MaxMeanName = "connections.max-mean"
-	// ConnectRateName, RejectRateName and GoAwayRateName count in a sliding window of
-	// a second, ConnectsName in each whole second.
+	// ConnectRateName, RejectRateName and GoAwayRateName count events in a sliding one-second
+	// window. ConnectsName counts them per whole second.
 	ConnectRateName = "connects.rate"
 	ConnectsName    = "connects"
 	RejectRateName  = "rejects.rate"
 	GoAwayRateName  = "goaways.rate"
-	// RejectsName counts from the first event on.
+	// RejectsName is the cumulative count of rejected attempts.
 	RejectsName = "rejects"
 )
 
-// ConnectionsToName is how many connections are open to a replica. The series is
-// there for each replica that a recording tells of, without a definition.
+// ConnectionsToName returns the name of the series of open connections to a replica. It exists for
+// every recorded replica and needs no Definition.
 func ConnectionsToName(replica string) string { return "connections.to." + replica }
 
-// FleetDefinitions are the series of proxies and replicas that claims and charts
-// usually read.
+// MeshDefinitions returns the standard series about proxies and istiod replicas.
 func FleetDefinitions() []Definition {
 	count := func(of func(*FleetState) int) FleetValue {
 		return func(s *FleetState) (float64, bool) { return float64(of(s)), true }

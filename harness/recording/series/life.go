@@ -8,10 +8,10 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Signs are the times at which a part gave a sign of life, in order.
+// Heartbeats is the ordered list of times at which a component was known to be working.
 type Signs []time.Duration
 
-// Silence is the longest time inside the interval without a sign.
+// LongestGap returns the longest time in the interval without a heartbeat.
 func (s Signs) Silence(in Interval) time.Duration {
 	longest, last := time.Duration(0), in.From
 	for _, t := range s {
@@ -22,13 +22,13 @@ func (s Signs) Silence(in Interval) time.Duration {
 	return max(longest, in.To-last)
 }
 
-// Lived is for how long of the interval the part worked for sure: it may have stood
-// still for the whole of its longest silence.
+// MinUptime returns the interval's length minus the longest gap, during which the component may
+// have been stalled.
 func (s Signs) Lived(in Interval) time.Duration {
 	return max(0, in.To-in.From-s.Silence(in))
 }
 
-// Parts are those whose signs of life were recorded, by name.
+// HeartbeatSources returns the sorted names of the components with recorded heartbeats.
 func (s *Set) Parts() []string { return slices.Sorted(maps.Keys(s.Signs)) }
 
 func (b *builder) sign(t time.Duration, s *recording.Sample) {

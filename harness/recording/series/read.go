@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Definition says how one series is read from a recording. Exactly one of
-// Object, Each, Sum, Log, Call, Sample, Traffic, Fleet and Derive is set.
+// Definition specifies how to compute one series from a recording. Exactly one of Object, Each,
+// Sum, Log, Call, Sample, Traffic, Mesh and Derive must be set.
 type Definition struct {
 	Name string
 	Unit string
@@ -29,16 +29,15 @@ type Definition struct {
 	Log    *FromLog
 	Call   *FromCall
 	Sample *FromSample
-	// Traffic reads a series off what a client of the workload saw.
+	// Traffic computes the series from a load client's request results.
 	Traffic *FromTraffic
-	// Fleet reads a series off the connections of proxies to istiod.
+	// Mesh computes the series from the proxies' connections to istiod.
 	Fleet  *FromFleet
 	Derive *Derived
 }
 
-// FromObject reads a state series off one resource. Value returns ok = false
-// for objects that the series is not about. Gone is the value once the object
-// was deleted; nil leaves the last one in force.
+// FromObject defines a state series over the objects of one resource. Value returns false to ignore
+// an object. Deleted is the value after the object is deleted; nil keeps the last value.
 type FromObject struct {
 	Resource  string
 	Namespace string
@@ -46,70 +45,66 @@ type FromObject struct {
 	Gone      *Value
 }
 
-// EachObject reads a series of its own off each object of one resource, however
-// many there are and whatever their names: the definition's name and then
-// "/<namespace>/<name>", which Set.Beginning finds. The series of the definition's
-// own name has no points. Value returns ok = false for objects without a series.
+// EachObject defines one series per object of a resource, named "<definition>/<namespace>/<name>".
+// Find them with Set.WithPrefix; the series named after the definition itself is empty. Value
+// returns false to ignore an object.
 type EachObject struct {
 	Resource string
 	Value    func(*View) (Value, bool)
-	// Gone is the value once the object was deleted; nil leaves the last one in force.
+	// Deleted is the value after the object is deleted. nil keeps the last value.
 	Gone *Value
-	// Writes makes series of events, one for every state that was received, whether
-	// its value differs or not: how often an object was written.
+	// Writes makes these event series with a point for every received version, even if the value is
+	// unchanged. Use it to count writes.
 	Writes bool
 }
 
-// SumOfObjects reads a state series off all objects of one resource together:
-// the sum of their values, such as the number of pods of a version. Value
-// returns ok = false for objects that do not count; what was deleted does not
-// either. The series begins with 0, once any object of the resource was seen.
+// SumOfObjects defines a state series that sums a value over all objects of a resource, such as the
+// number of pods of a version. Deleted objects and those for which Value returns false do not
+// count. The series starts at 0 if any object of the resource was recorded.
 type SumOfObjects struct {
 	Resource  string
 	Namespace string
 	Value     func(*View) (float64, bool)
-	// Unseen, if set, is the sum where the recording has no object of the resource.
+	// Default, if set, is the sum when the recording has no object of the resource.
 	Unseen *float64
 }
 
-// FromLog reads an event series off a component's log: each line that the
-// expression matches is an event; its first group, if any, is the text.
+// FromLog defines an event series over a component's log. Each line that matches is an event, whose
+// text is the first capture group or else the whole match.
 type FromLog struct {
 	Component string
-	// Process is which of the component's processes, see recording.Log; 0: any.
+	// Process selects one of the component's processes (see recording.Log). 0 selects all.
 	Process int
 	Match   *regexp.Regexp
 }
 
-// FromCall reads a series of events off our own calls of one resource, such as
-// "pods/eviction"; with Holds it is a state that lasts until another call changes
-// it. Value returns ok = false for calls that the series is not about.
+// FromCall defines an event series over Reckon's API calls to one resource, such as
+// "pods/eviction". With IsState, each value holds until the next call changes it. Value returns
+// false to ignore a call.
 type FromCall struct {
 	Resource string
 	Value    func(*recording.Call) (Value, bool)
 	Holds    bool
 }
 
-// FromSample reads a state series off samples of one metric. Resource names what
-// the recorder's gaps call the source of the samples, such as recording.Delivered:
-// what a gap could hide is then not claimed. Without it there are no gaps.
+// FromSample defines a state series over the samples of one metric. Resource, such as
+// recording.DeliveredResource, links the series to that resource's gaps, so that claims do not rely
+// on missing data. Without it the series has no gaps.
 type FromSample struct {
 	Series   string
 	Labels   map[string]string
 	Resource string
 }
 
-// Derived computes a state series from others that are defined before it, in
-// their joint order. Value must give a finite number: what stands for "too
-// many to say" is for the definition to choose.
+// Derived defines a state series as a function of previously defined series, joined by Set.Join.
+// Value must return a finite number, so it has to choose its own stand-in for infinity.
 type Derived struct {
 	Inputs []string
 	Value  func(inputs []float64) float64
 }
 
-// Read reads a whole recording into the defined series. Memory is bounded by
-// the series, not by the file. Errors are those of recording.Reader (cut,
-// edited, wrong format) and of definitions that do not fit together.
+// Read computes the defined series from a whole recording. Memory use depends on the series, not on
+// the file size. It returns the errors of recording.Reader, or ErrDefinition.
 func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 	if err := checkDefinitions(defs); err != nil {
 		return nil, err
@@ -133,8 +128,8 @@ func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 	return b.finish()
 }
 
-// ErrDefinition is returned for definitions that do not fit together. Like
-// ErrUnknown it is a programming error.
+// ErrDefinition is returned for invalid or inconsistent definitions. Like ErrUnknown, it indicates
+// a programming error.
 var ErrDefinition = errors.New("bad series definition")
 
 func checkDefinitions(defs []Definition) error {
@@ -171,20 +166,20 @@ type builder struct {
 	set     *Set
 	defs    []Definition
 	decoder decoder
-	// byResource and byComponent spare the decoding of what nobody reads.
+	// These maps index the definitions by source, so that unused records are not decoded.
 	byResource  map[string][]int
 	byComponent map[string][]int
 	byCall      map[string][]int
 	bySample    map[string][]int
 	series      []*Series
-	// refs name the source of points that are no object versions.
+	// refs holds each series' Point.Ref for points that do not come from objects.
 	refs []string
 	sums map[int]*sum
-	// each are the series of single objects, by definition and then by namespace and name.
+	// each holds the per-object series, by definition index and then by namespace/name.
 	each map[int]map[string]*Series
-	// fleet are the events of proxies and replicas, in the order of their receipt.
+	// meshEvents holds the proxy and replica events in order of receipt.
 	fleet []fleetEvent
-	// service is what is known of istiod's Service, if any series of the fleet is read.
+	// service collects data on istiod's Service if any mesh series is defined.
 	service    kubeproxy.Record
 	readsFleet bool
 	base       time.Time
@@ -312,7 +307,7 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 	return nil
 }
 
-// one reads a state of an object into the series that it has to itself.
+// addToObjectSeries adds an object's state to its own series of definition i.
 func (b *builder) one(i int, t time.Duration, o *recording.Object, view *View) {
 	d := &b.defs[i]
 	value, ok := d.Each.Value(view)
@@ -334,7 +329,7 @@ func (b *builder) one(i int, t time.Duration, o *recording.Object, view *View) {
 		}
 		b.each[i][key] = s
 	}
-	again := func(last Point) bool { // listed anew, or no change
+	again := func(last Point) bool { // relisted or unchanged
 		return last.RV == o.RV || s.Kind == State && last.Value == value && last.RV < o.RV
 	}
 	if n := len(s.Points); n == 0 || !again(s.Points[n-1]) {
@@ -356,7 +351,7 @@ func (b *builder) changes(i int, p Point) bool {
 	return n == 0 || s.Kind != State || s.Points[n-1].Value != p.Value || s.Points[n-1].RV > p.RV
 }
 
-// sorted puts points in store order and merges what is then equal.
+// sortByVersion sorts points by resourceVersion and merges consecutive equal values.
 func sorted(points []Point) []Point {
 	sort.SliceStable(points, func(i, j int) bool { return points[i].RV < points[j].RV })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
@@ -375,7 +370,7 @@ func (b *builder) log(t time.Duration, l *recording.Log) {
 		if len(groups) > 1 {
 			text = groups[1]
 		}
-		// A copy, for the line would stay in memory with its part.
+		// Clone the text so that it does not keep the whole line in memory.
 		b.append(i, Point{T: t, Value: Text(strings.Clone(text)), Ref: b.refs[i]})
 	}
 }
@@ -400,7 +395,7 @@ func (b *builder) sample(t time.Duration, s *recording.Sample) {
 			continue
 		}
 		p := Point{T: t, Value: Number(s.Value), Ref: b.refs[i]}
-		if s.AtNS != 0 { // what is received in another order than it was measured must not be merged yet
+		if s.AtNS != 0 { // these may arrive out of order, so merge them only after sorting
 			b.series[i].Points = append(b.series[i].Points, p)
 			continue
 		}
@@ -438,8 +433,8 @@ func (b *builder) step(t time.Duration, s *recording.Step) {
 	}
 }
 
-// finish puts object series in store order and samples in the order in which
-// they were measured, and computes the series of traffic and of fleets and the derived ones.
+// finish sorts object series by resourceVersion and samples by measurement time, and computes the
+// traffic, mesh and derived series.
 func (b *builder) finish() (*Set, error) {
 	b.finishTraffic()
 	b.finishFleet()

@@ -7,45 +7,42 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Names of the series that RequestDefinitions defines for a client.
-
-// ShareName is the share of the requests due that a version answered, in percent,
-// in a sliding window of a second; its binomial interval at 95 % has the names
-// with .low and .high.
+// ShareName returns the name of the series for the percentage of scheduled requests that a version
+// served, in a sliding one-second window. The suffixes .low and .high name its 95 % binomial
+// confidence interval.
 func ShareName(client, version string) string { return client + ".share." + version }
 
-// AnsweredName counts a version's answers from the client's first interval on.
+// SucceededName returns the name of the series that counts all requests served by a version.
 func AnsweredName(client, version string) string { return client + ".answered." + version }
 
-// DueName counts the requests due from the client's first interval on.
+// DueName returns the name of the series that counts all scheduled requests.
 func DueName(client string) string { return client + ".due" }
 
-// FailedName counts the requests that failed of any cause but
-// recording.ClientRace, from the client's first interval on.
+// FailedName returns the name of the series that counts all failed requests, excluding
+// recording.ClientRace.
 func FailedName(client string) string { return client + ".failed" }
 
-// FailedShareName is the part of the requests due that failed of any cause but
-// recording.ClientRace, in percent, in a sliding window of a second. It is
-// counted, so its error is its grain: one request in those of a second.
+// FailedShareName returns the name of the series for the percentage of scheduled requests that
+// failed in a sliding one-second window, excluding recording.ClientRace. It is an exact count with
+// a resolution of one request.
 func FailedShareName(client string) string { return client + ".failed-share" }
 
-// PunctualName is FailedShareName or P99Name of the intervals that the client sent
-// when they were due, which is what limits are for.
+// OnTimeName returns the variant of FailedShareName or P99Name that covers only intervals sent on
+// schedule. Guard limits apply to this variant.
 func PunctualName(name string) string { return name + ".punctual" }
 
-// FailureRateName is how many requests fail of a cause, per second, in a sliding
-// window of a second.
+// FailureRateName returns the name of the series for failures per second with one cause, in a
+// sliding one-second window.
 func FailureRateName(client string, cause recording.Cause) string {
 	return client + ".failures." + string(cause)
 }
 
-// MedianName and P99Name are quantiles of the latency of the answers in a sliding
-// window of a second, in milliseconds. The true values are up to 1/128 greater.
+// MedianName and P99Name return the names of the latency quantile series, in milliseconds over a
+// sliding one-second window. The true values are up to 1/128 higher.
 func MedianName(client string) string { return client + ".p50" }
 func P99Name(client string) string    { return client + ".p99" }
 
-// RequestDefinitions are the series of a client's requests that guards, claims
-// and charts usually read.
+// RequestDefinitions returns the standard series about a load client's requests.
 func RequestDefinitions(client string, versions ...string) []Definition {
 	const second, errorBar = time.Second, 0.95
 	def := func(name, unit, doc string, over time.Duration, value TrafficValue) Definition {

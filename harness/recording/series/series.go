@@ -1,13 +1,12 @@
-// Package series turns a recording into step functions of time: the canary
-// weight, the available pods of a ReplicaSet, the lines a controller logged.
+// Package series turns a recording into time series, such as the canary weight, a ReplicaSet's
+// available pods or a controller's log lines.
 //
-// Points carry two orders. T is the receipt time, which durations come from;
-// RV is the resourceVersion, which orders the stored states over all kinds
-// because one etcd numbers them all. A question about two series at once ("the
-// weight while fewer than 20 pods are available") is answered in RV order: the
-// watches of two kinds race each other, the store does not.
+// Points have two orderings. T is the receipt time and is used for durations. RV is the
+// resourceVersion, which orders states across kinds because they share one etcd. Queries over
+// several series, such as "the weight while fewer than 20 pods are available", use RV order because
+// watches of different kinds race each other.
 //
-// The package is pure: no client-go, no clock, no network.
+// The package does not use client-go, a clock or the network.
 package series
 
 import (
@@ -22,21 +21,21 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// ErrUnknown is returned for a series that no definition names. It is a
-// programming error, so a test of each scenario asks for every name it uses.
+// ErrUnknown is returned for an undefined series. It indicates a programming error, so each
+// scenario's tests look up every name that it uses.
 var ErrUnknown = errors.New("unknown series")
 
-// Value is what a series holds at an instant: a number, or a text.
+// Value is the value of a series at one instant: a number or a string.
 type Value struct {
 	Num  float64
 	Text string
 }
 
-// Number and Text make values.
+// Number and Text construct a Value.
 func Number(v float64) Value { return Value{Num: v} }
 func Text(s string) Value    { return Value{Text: s} }
 
-// String prints a text as it is and a number without needless digits.
+// String returns the text, or the number with up to six significant digits.
 func (v Value) String() string {
 	if v.Text != "" {
 		return v.Text
@@ -49,17 +48,17 @@ type Point struct {
 	T     time.Duration
 	RV    uint64 // 0 when the source has no resourceVersion
 	Value Value
-	// Ref is the object version that says so: "virtualservices/d@1234".
+	// Ref identifies the source of the value, such as the object version "virtualservices/d@1234".
 	Ref string
 }
 
-// Kind says how points are to be read.
+// Kind distinguishes state series from event series.
 type Kind int
 
 const (
 	// State series hold each value until the next point.
 	State Kind = iota
-	// Event series are instants; nothing holds between them.
+	// Event series consist of instants and have no value between them.
 	Event
 )
 
@@ -73,19 +72,19 @@ type Series struct {
 	// and samples.
 	Resources []string
 	Points    []Point
-	// Composed: put together of several objects, so where a watch lost changes,
-	// there may be states that never were.
+	// Composed is true if the series combines several objects. After a lossy gap it may show states
+	// that never existed.
 	Composed bool
-	// stored: every point has a resourceVersion, so the series has a place in
-	// the store's order. Not so what is derived from samples too.
+	// stored is true if every point has a resourceVersion. It is false for series derived partly
+	// from samples.
 	stored bool
 }
 
-// Stored says whether the series is read off API objects alone, so that it has a
-// place in the store's order.
+// Stored reports whether the series comes only from API objects and so can be ordered by
+// resourceVersion.
 func (s *Series) Stored() bool { return s.stored }
 
-// Step is one step of the script, as recorded.
+// ScriptStep is one recorded step of the scenario's script.
 type Step struct {
 	Name       string
 	Begin, End time.Duration
@@ -93,9 +92,8 @@ type Step struct {
 	Error      string
 }
 
-// Gap is an interval in which the watch of a resource was not served, of which the
-// requests of a client or the connections of proxies are not known, or in which a
-// series had no value.
+// Gap is an interval with missing data: an interrupted watch, unknown request results or proxy
+// connections, or an undefined series value.
 type Gap struct {
 	Resource string
 	From, To time.Duration
@@ -103,23 +101,22 @@ type Gap struct {
 	Reason   string
 }
 
-// trafficPrefix begins the resources that the requests of clients are.
+// trafficPrefix is the prefix of Gap.Resource for load clients.
 const trafficPrefix = "traffic."
 
-// TrafficResource is the resource of the gaps in what is known of a client's requests.
+// TrafficResource returns the Gap.Resource for a load client's missing request results.
 func TrafficResource(client string) string { return trafficPrefix + client }
 
-// IsTraffic says whether a resource is the requests of a client.
+// IsTraffic reports whether a gap resource refers to a load client.
 func IsTraffic(resource string) bool { return strings.HasPrefix(resource, trafficPrefix) }
 
-// undefinedPrefix begins the resources of gaps that are times for which a series had
-// no value.
+// undefinedPrefix is the prefix of Gap.Resource for periods in which a series was undefined.
 const undefinedPrefix = "value."
 
-// Undefined says that nothing was lost: a series had no value.
+// Undefined reports whether the gap marks an undefined value instead of lost data.
 func (g Gap) Undefined() bool { return strings.HasPrefix(g.Resource, undefinedPrefix) }
 
-// Source says what was cut: "watch of pods".
+// Source describes the interrupted data source, such as "watch of pods".
 func (g Gap) Source() string {
 	if client, ok := strings.CutPrefix(g.Resource, trafficPrefix); ok {
 		return "count of the requests of client " + client
@@ -136,32 +133,31 @@ func (g Gap) Source() string {
 	return "watch of " + g.Resource
 }
 
-// Fault is what made the run invalid.
+// Fault is a failure that invalidated the run.
 type Fault struct {
 	At           time.Duration
 	What, Detail string
 }
 
-// Set is everything that was read from one recording.
+// Set holds the series, steps, gaps and faults of one recording.
 type Set struct {
 	byName map[string]*Series
 	names  []string
 	Steps  []Step
 	Gaps   []Gap
 	Faults []Fault
-	// Traffic has the intervals of each client of the workload, in order.
+	// Traffic holds each load client's intervals, in order.
 	Traffic map[string][]Bin
-	// Fleet has the proxies' connections and istiod's replicas, nil if the recording
-	// tells of none.
+	// Mesh is the history of proxy connections and istiod replicas, or nil if none were recorded.
 	Fleet *Fleet
-	// Signs are the signs of life of each part of which the recording has any.
+	// Heartbeats holds the recorded heartbeats by component.
 	Signs map[string]Signs
 	// Late counts sampler ticks that came too late, by sampler.
 	Late     map[string]int
 	lateness []Lateness
 	// End is when the recorder stopped.
 	End time.Duration
-	// Facts counts the facts of the recording.
+	// Records is the number of records in the recording.
 	Facts int64
 }
 
@@ -173,8 +169,7 @@ func (s *Set) Get(name string) (*Series, error) {
 	return nil, fmt.Errorf("%w %q", ErrUnknown, name)
 }
 
-// Add puts a computed series beside those that were read. It takes the place of one
-// of the same name.
+// Add adds a computed series, replacing any with the same name.
 func (s *Set) Add(computed *Series) {
 	if s.byName[computed.Name] == nil {
 		s.names = append(s.names, computed.Name)
@@ -182,8 +177,8 @@ func (s *Set) Add(computed *Series) {
 	s.byName[computed.Name] = computed
 }
 
-// Beginning are the series whose names begin so, by name: those of one length first,
-// so that numbers at their ends are in order.
+// WithPrefix returns the series whose names start with prefix. They are sorted by name length and
+// then by name, so numeric suffixes are in order.
 func (s *Set) Beginning(prefix string) []*Series {
 	var out []*Series
 	for name, x := range s.byName {
@@ -200,21 +195,21 @@ func (s *Set) Beginning(prefix string) []*Series {
 // Names lists the series in the order of their definitions.
 func (s *Set) Names() []string { return s.names }
 
-// Window bounds a question in time, by script steps: from the begin of step
-// From to the end of step To. Empty means the start or end of the recording.
+// Window is a time range from the start of script step From to the end of step To. An empty name
+// means the start or end of the recording.
 type Window struct {
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
 }
 
-// Interval is a resolved window.
+// Interval is a time range, as offsets from the start of the recording.
 type Interval struct{ From, To time.Duration }
 
-// Contains says whether t lies in the closed interval.
+// Contains reports whether t lies in the closed interval.
 func (i Interval) Contains(t time.Duration) bool { return i.From <= t && t <= i.To }
 
-// Resolve finds the window's instants. ok is false when a step was not reached,
-// or when the window ends before it begins.
+// Resolve converts a window to an interval. It returns false if a step was not reached or the
+// window ends before it starts.
 func (s *Set) Resolve(w Window) (Interval, bool) {
 	out, ok := Interval{To: s.End}, true
 	if w.From != "" {
@@ -254,17 +249,17 @@ func (s *Set) GapsOf(resources []string, in Interval) []Gap {
 	return out
 }
 
-// Lateness is a tick of a sampler that came late: what it measured has a time in
-// the interval that is not to be trusted.
+// Lateness is the interval by which a sampler tick was delayed. Timestamps within it are
+// unreliable.
 type Lateness struct {
 	Sampler string
 	Interval
 }
 
-// By is how late it was.
+// By returns the length of the delay.
 func (l Lateness) By() time.Duration { return l.To - l.From }
 
-// LateIn are the ticks of a sampler that were awaited inside the interval and late.
+// LateIn returns the sampler's delays that overlap the interval.
 func (s *Set) LateIn(sampler string, in Interval) []Lateness {
 	var out []Lateness
 	for _, l := range s.lateness {
@@ -287,8 +282,8 @@ func (s *Series) At(t time.Duration) (Point, bool) {
 	return last, found
 }
 
-// Changes returns the value at the begin of the interval and every change of
-// value inside it, equal neighbours merged. An event series yields its events.
+// Changes returns the value at the start of the interval and every change within it, with
+// consecutive equal values merged. For an event series it returns the events.
 func (s *Series) Changes(in Interval) []Point {
 	var out []Point
 	start, ok := s.At(in.From)
@@ -308,9 +303,8 @@ func (s *Series) Changes(in Interval) []Point {
 	return out
 }
 
-// Readings are the values of a state series at the begin of the interval and every
-// so often after it, up to its end: what someone who reads a gauge sees. T is that
-// of the reading. There are none before the first point.
+// SampleEvery samples a state series at regular steps from the start of the interval, as if
+// scraping a gauge. T is the sample time. There are no samples before the first point.
 func (s *Series) Readings(in Interval, every time.Duration) []Point {
 	changes := s.Changes(in)
 	if s.Kind != State || every <= 0 || len(changes) == 0 {
@@ -331,19 +325,18 @@ func (s *Series) Readings(in Interval, every time.Duration) []Point {
 	return out
 }
 
-// Joint is a state of several series at once, held from T to Until.
+// JointState holds the values of several series from T to Until.
 type Joint struct {
 	T, Until time.Duration
 	RV       uint64
-	// Points holds the point in force of each series, in the order asked for.
+	// Points holds the current point of each series, in the order passed to Join.
 	Points []Point
 }
 
-// Join walks the given state series together, in store order where all of
-// them have one, and returns the joint states from the moment each series is
-// known. What changed in one object version changed at once: there is no joint
-// state between. Receipt times are made monotonic by their running maximum, so
-// that a watch that lags cannot give a negative duration.
+// Join merges state series into a sequence of joint states, starting once every series has a value.
+// It orders by resourceVersion if all series have one. Changes from the same object version form a
+// single state. Receipt times are replaced by their running maximum, so a lagging watch cannot
+// produce a negative duration.
 func (s *Set) Join(in Interval, names ...string) ([]Joint, error) {
 	tracks := make([]*Series, len(names))
 	stored := true
@@ -359,7 +352,7 @@ func (s *Set) Join(in Interval, names ...string) ([]Joint, error) {
 	}
 	j := joiner{in: in, now: make([]Point, len(names)), seen: make([]bool, len(names))}
 	moves := merge(tracks, stored, in.To)
-	begin := 0 // of the moves that make one state
+	begin := 0 // first point of the current joint state
 	for i, m := range moves {
 		if i > begin && !together(moves[begin:i], m, stored) {
 			j.state(stored)
@@ -376,10 +369,10 @@ func (s *Set) Join(in Interval, names ...string) ([]Joint, error) {
 	return j.out, nil
 }
 
-// joiner is a Join under way.
+// joiner holds the state of a Join in progress.
 type joiner struct {
 	in    Interval
-	now   []Point // the point in force of each track
+	now   []Point // current point of each series
 	seen  []bool
 	known int
 	clock time.Duration
@@ -396,8 +389,8 @@ func (j *joiner) move(m move) {
 	j.now[m.track] = m.point
 }
 
-// state adds the joint state as it is now. It ends the last one; states that
-// ended before the interval are replaced, so the first is that in force at its begin.
+// state appends the current joint state and ends the previous one. States that ended before the
+// interval are dropped, so the first one is the state at its start.
 func (j *joiner) state(stored bool) {
 	if j.known < len(j.now) {
 		return
@@ -420,9 +413,8 @@ type move struct {
 	point Point
 }
 
-// together says whether the next move belongs to the same joint state as the
-// moves before it: another series' part of the same object version, or of the
-// same fact.
+// sameJointState reports whether next comes from the same object version or record as the preceding
+// points, and belongs to a different series.
 func together(before []move, next move, stored bool) bool {
 	if slices.ContainsFunc(before, func(m move) bool { return m.track == next.track }) {
 		return false
@@ -433,9 +425,8 @@ func together(before []move, next move, stored bool) bool {
 	return before[0].point.T == next.point.T
 }
 
-// merge sorts the points of all tracks that were received up to a time: by
-// resourceVersion in a stored order, else by receipt time. Each track keeps its
-// own order.
+// merge returns the points of all series received up to until, sorted by resourceVersion if stored
+// is true and by receipt time otherwise. Each series keeps its own order.
 func merge(tracks []*Series, stored bool, until time.Duration) []move {
 	var moves []move
 	for i, tr := range tracks {

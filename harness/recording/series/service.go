@@ -9,16 +9,16 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// EndpointSlices is the resource that names the pods of Services.
+// EndpointSlices is the name of the EndpointSlice resource in a recording.
 const EndpointSlices = "endpointslices.discovery.k8s.io"
 
-// The Service of istiod, in the namespace and with the name that its charts give it.
+// Namespace and name of istiod's Service in Istio's Helm charts.
 const (
 	xdsNamespace = "istio-system"
 	xdsService   = "istiod"
 )
 
-// slice is what an EndpointSlice says of a Service.
+// slice holds the EndpointSlice fields that are needed here.
 type slice struct {
 	Metadata struct {
 		Labels map[string]string `json:"labels"`
@@ -28,7 +28,7 @@ type slice struct {
 		TargetRef struct {
 			Name string `json:"name"`
 		} `json:"targetRef"`
-		// Nil is as good as true, but for Terminating (k8s.io/api/discovery/v1/types.go,
+		// nil means true, except for Terminating (k8s.io/api/discovery/v1/types.go,
 		// EndpointConditions, v0.37.2).
 		Conditions struct {
 			Ready       *bool `json:"ready"`
@@ -38,7 +38,7 @@ type slice struct {
 	} `json:"endpoints"`
 }
 
-// xdsSlice takes in a slice of istiod's Service.
+// xdsSlice records o if it is an EndpointSlice of istiod's Service.
 func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	if o.Resource != EndpointSlices || o.Namespace != xdsNamespace || !b.readsFleet {
 		return nil
@@ -68,7 +68,7 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	return nil
 }
 
-// kubeProxy takes in a line of kube-proxy's log, at the time that it bears.
+// kubeProxy records a kube-proxy log line at the line's own timestamp.
 func (b *builder) kubeProxy(l *recording.Log) {
 	if l.Component != kubeproxy.Component || !b.readsFleet {
 		return

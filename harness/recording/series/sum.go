@@ -8,12 +8,11 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// sum collects how the objects of a SumOfObjects change it. What a change adds
-// is kept, not the total: a list delivers objects by name, and the totals can
-// only be told in the order of the store.
+// sum computes a SumOfObjects series. It stores deltas instead of totals, because a list delivers
+// objects by name and totals are only valid in resourceVersion order.
 type sum struct {
 	from   *SumOfObjects
-	values map[string]float64 // of the objects that exist, by namespace/name
+	values map[string]float64 // current value by namespace/name
 	deltas []delta
 	seen   bool
 }
@@ -47,7 +46,7 @@ func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
 	}
 }
 
-// points are the totals, in store order, after the 0 of the beginning.
+// points returns an initial 0 followed by the totals in resourceVersion order.
 func (s *sum) points() []Point {
 	if !s.seen && s.from.Unseen != nil {
 		return []Point{{Value: Number(*s.from.Unseen), Ref: "no " + s.from.Resource}}
@@ -61,7 +60,7 @@ func (s *sum) points() []Point {
 	for _, d := range s.deltas {
 		total += d.by
 		ref := fmt.Sprintf("%s/%s@%d", s.from.Resource, d.named, d.rv)
-		if last := &out[len(out)-1]; last.RV == d.rv { // two objects that went at the version of one list
+		if last := &out[len(out)-1]; last.RV == d.rv { // a relist deletes several objects at one version
 			last.T, last.Value = max(last.T, d.t), Number(total)
 			continue
 		}

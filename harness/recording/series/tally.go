@@ -9,35 +9,35 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Tally is what became of the requests of several intervals together.
+// Tally aggregates the request results of several intervals.
 type Tally struct {
 	// Bins is the number of intervals, Span their length.
 	Bins int
 	Span time.Duration
 	Due  int64
-	// Versions and Pods count answers.
+	// Versions and Pods count successful responses.
 	Versions map[string]int64
 	Pods     map[Pod]int64
 	Failures map[FailureKind]int64
 	Latency  Histogram
 }
 
-// Pod is a pod that answered.
+// Pod identifies a pod that served requests.
 type Pod struct{ Name, Version string }
 
-// FailureKind is what failures are told apart by. Version is that of the pod
-// which refused, and Target what the client had chosen, where that is known.
+// FailureKind is the key by which failures are counted. Version is that of the rejecting pod, and
+// Target the subset or Service that the client picked, if known.
 type FailureKind struct {
 	Cause           recording.Cause
 	Version, Target string
 }
 
-// NewTally is a tally of nothing.
+// NewTally returns an empty Tally.
 func NewTally() *Tally {
 	return &Tally{Versions: map[string]int64{}, Pods: map[Pod]int64{}, Failures: map[FailureKind]int64{}}
 }
 
-// Sum is the tally of intervals.
+// Sum aggregates bins into a Tally.
 func Sum(bins []Bin) *Tally {
 	t := NewTally()
 	for i := range bins {
@@ -46,10 +46,10 @@ func Sum(bins []Bin) *Tally {
 	return t
 }
 
-// Add counts one interval more.
+// Add adds an interval to the tally.
 func (t *Tally) Add(b *Bin) { t.count(b, 1) }
 
-// Remove takes back one that was added.
+// Remove subtracts an interval that was added before.
 func (t *Tally) Remove(b *Bin) { t.count(b, -1) }
 
 func (t *Tally) count(b *Bin, times int64) {
@@ -69,15 +69,15 @@ func (t *Tally) count(b *Bin, times int64) {
 	}
 }
 
-// put leaves no zero behind, so that a tally that slid has what one that was
-// made anew has.
+// put adds n to a count and deletes it at zero, so that a sliding tally equals a freshly built one.
 func put[K comparable](counts map[K]int64, key K, n int64) {
 	if counts[key] += n; counts[key] == 0 {
 		delete(counts, key)
 	}
 }
 
-// Answered is how many requests the versions answered, without any: all.
+// Succeeded returns the number of requests served by the given versions, or by all if none are
+// given.
 func (t *Tally) Answered(versions ...string) int64 {
 	var sum int64
 	for version, n := range t.Versions {
@@ -88,8 +88,8 @@ func (t *Tally) Answered(versions ...string) int64 {
 	return sum
 }
 
-// Failed is how many requests failed of the causes, without any: of all but
-// recording.ClientRace.
+// Failed returns the number of failures with the given causes. Without arguments it counts all
+// except recording.ClientRace.
 func (t *Tally) Failed(causes ...recording.Cause) int64 {
 	return t.FailedWhere(func(f FailureKind) bool {
 		if len(causes) == 0 {
@@ -99,7 +99,7 @@ func (t *Tally) Failed(causes ...recording.Cause) int64 {
 	})
 }
 
-// FailedWhere is how many requests failed in a way that counts.
+// FailedWhere returns the number of failures for which counts returns true.
 func (t *Tally) FailedWhere(counts func(FailureKind) bool) int64 {
 	var sum int64
 	for kind, n := range t.Failures {
@@ -110,13 +110,13 @@ func (t *Tally) FailedWhere(counts func(FailureKind) bool) int64 {
 	return sum
 }
 
-// CauseCount is a cause with the number of requests that failed of it.
+// CauseCount is the number of requests that failed with one cause.
 type CauseCount struct {
 	Cause recording.Cause `json:"cause"`
 	N     int64           `json:"n"`
 }
 
-// CausesByNumber counts failures by cause, the most frequent first.
+// CausesByFrequency returns the failure counts by cause, most frequent first.
 func (t *Tally) CausesByNumber() []CauseCount {
 	counts := map[recording.Cause]int64{}
 	for kind, n := range t.Failures {

@@ -10,47 +10,44 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// FromTraffic reads a state series off what one client of the workload saw: a
-// point at the end of each of its intervals. Over is how much of the time before
-// that a point speaks of: 0 is the interval alone, Cumulative all since the
-// client began, and anything else a window that slides by one interval. A window
-// that is not full yet, or has a hole, gives no point.
+// FromTraffic defines a state series over a load client's results, with a point at the end of each
+// interval. Window is the period that a point covers: 0 for that interval alone, Cumulative for
+// everything so far, or the length of a sliding window. A window that is not yet full or has
+// missing intervals yields no point.
 type FromTraffic struct {
 	// Client is the client's name in the recording: "grpc" or "http".
 	Client string
 	Value  TrafficValue
 	Over   time.Duration
-	// Punctual leaves out intervals that were not sent when they were due: what a
-	// burst of a client that was held up does to its servers is no fault of theirs.
-	// A window of which less than half is left gives no point.
+	// OnTimeOnly excludes intervals that were sent late, because the burst from a delayed client is
+	// not the servers' fault. A window with less than half of its intervals left yields no point.
 	Punctual bool
 }
 
-// Cumulative makes a series count from the client's first interval on.
+// Cumulative is the FromTraffic.Window that covers everything since the client started.
 const Cumulative = time.Duration(-1)
 
-// TrafficValue is a number that says something of the requests of several
-// intervals. ok is false where they say nothing, such as a share of no requests:
-// then the last value stays in force.
+// TrafficValue computes a value from aggregated requests. ok is false if the value is undefined,
+// such as a percentage of zero requests; the series then keeps its last value.
 type TrafficValue func(*Tally) (value float64, ok bool)
 
-// CountDue is how many requests were due.
+// CountDue counts the scheduled requests.
 func CountDue() TrafficValue {
 	return func(t *Tally) (float64, bool) { return float64(t.Due), true }
 }
 
-// CountAnswered is how many requests the versions answered, without any: all.
+// CountSucceeded counts the requests served by the given versions, or by all if none are given.
 func CountAnswered(versions ...string) TrafficValue {
 	return func(t *Tally) (float64, bool) { return float64(t.Answered(versions...)), true }
 }
 
-// CountFailed is how many requests failed of the causes, without any: of all
-// but recording.ClientRace, which is no fault of what is under test.
+// CountFailed counts the failures with the given causes. Without arguments it counts all except
+// recording.ClientRace, which is not the fault of the system under test.
 func CountFailed(causes ...recording.Cause) TrafficValue {
 	return func(t *Tally) (float64, bool) { return float64(t.Failed(causes...)), true }
 }
 
-// PerSecond makes a rate of a count.
+// PerSecond converts a count to a rate.
 func PerSecond(count TrafficValue) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		n, ok := count(t)
@@ -58,25 +55,23 @@ func PerSecond(count TrafficValue) TrafficValue {
 	}
 }
 
-// PercentFailed is the part of the requests due that failed of the causes, as in
-// CountFailed, in percent. It is counted, so its only error is its grain: one
-// request is 100/n percent.
+// PercentFailed computes CountFailed as a percentage of the scheduled requests. It is exact, with a
+// resolution of 100/n percent for n requests.
 func PercentFailed(causes ...recording.Cause) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		return 100 * float64(t.Failed(causes...)) / float64(t.Due), t.Due > 0
 	}
 }
 
-// PercentAnswered is the part of the requests due that a version answered, in
-// percent. As an estimate of the share that was meant for it, its error is that
-// of LeastAnswered and MostAnswered.
+// PercentSucceeded computes the percentage of scheduled requests that a version served. It
+// estimates the version's traffic weight, within ShareLowerBound and ShareUpperBound.
 func PercentAnswered(version string) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		return 100 * float64(t.Answered(version)) / float64(t.Due), t.Due > 0
 	}
 }
 
-// LeastAnswered is the lower end of the binomial interval of PercentAnswered at a level.
+// ShareLowerBound computes the lower bound of the binomial confidence interval of PercentSucceeded.
 func LeastAnswered(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		low, _ := stats.ClopperPearson(t.Answered(version), t.Due, level)
@@ -84,7 +79,7 @@ func LeastAnswered(version string, level float64) TrafficValue {
 	}
 }
 
-// MostAnswered is the upper end of the binomial interval of PercentAnswered at a level.
+// ShareUpperBound computes the upper bound of the binomial confidence interval of PercentSucceeded.
 func MostAnswered(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		_, high := stats.ClopperPearson(t.Answered(version), t.Due, level)
@@ -92,10 +87,9 @@ func MostAnswered(version string, level float64) TrafficValue {
 	}
 }
 
-// LatencyMS is a quantile of the answers' latency, from when a request was due to
-// when its answer was there, in milliseconds. Its error is the width of a
-// histogram's bucket: the true value is the same or up to 1/128 greater. Requests
-// that failed have no latency.
+// LatencyMS computes a quantile of the time from a request's scheduled start to its response, in
+// milliseconds. The true value is up to one histogram bucket (1/128) higher. Failed requests are
+// excluded.
 func LatencyMS(q float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		at, ok := t.Latency.Quantile(q)
@@ -103,8 +97,8 @@ func LatencyMS(q float64) TrafficValue {
 	}
 }
 
-// ShareOf defines the share of a version's answers over time, as a chart shows
-// it: NAME with the ends of its binomial interval at the level, NAME.low and NAME.high.
+// ShareDefinitions defines the series NAME for a version's share of requests, and NAME.low and
+// NAME.high for its binomial confidence interval at level.
 func ShareOf(name, client, version string, over time.Duration, level float64) []Definition {
 	def := func(suffix, doc string, value TrafficValue) Definition {
 		return Definition{Name: name + suffix, Unit: "%", Doc: doc, Traffic: &FromTraffic{Client: client, Value: value, Over: over}}
@@ -118,37 +112,37 @@ func ShareOf(name, client, version string, over time.Duration, level float64) []
 	}
 }
 
-// Bin is one interval of a client with what became of the requests due in it.
+// Bin holds a load client's request results for one interval.
 type Bin struct {
 	recording.Traffic
 	// T is when it was received.
 	T time.Duration
 }
 
-// Span is the interval itself: from its begin to its end.
+// Span returns the interval that the bin covers.
 func (b *Bin) Span() Interval { return Interval{time.Duration(b.FromNS), time.Duration(b.ToNS)} }
 
-// Late is by how much the latest of its requests was sent after it was due.
+// Late returns the maximum delay between a request's scheduled and actual send time.
 func (b *Bin) Late() time.Duration { return time.Duration(b.LateNS) }
 
-// Tardy is how late a request may be sent to count as sent when it was due: half
-// of an interval of 100 ms, beyond which it may belong to another one.
+// MaxSendDelay is the longest delay at which a request still counts as on time. It is half of a 100
+// ms interval; a later request may belong to the next one.
 const Tardy = 50 * time.Millisecond
 
-// Punctual says whether the i-th of a client's intervals in order was sent when
-// it was due, and does not follow on one that was not: a burst fills its servers
-// for longer than it lasts.
+// IsOnTime reports whether bins[i] and its predecessor were both sent on time. The predecessor
+// matters because a burst loads the servers for longer than it lasts.
 func Punctual(bins []Bin, i int) bool {
 	return bins[i].Late() <= Tardy && (i == 0 || bins[i-1].Late() <= Tardy)
 }
 
-// Ref names the interval, as an object version is named elsewhere.
+// Ref returns a description of the bin for Point.Ref.
 func (b *Bin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b.Client, b.Seq) }
 
-// Sound says whether all of its requests are accounted for, in an interval that is one.
+// IsConsistent reports whether the bin has a positive length and a result for every scheduled
+// request.
 func (b *Bin) Sound() bool { return b.FromNS < b.ToNS && b.Due >= 0 && b.told() == b.Due }
 
-// told is how many requests are told of; below zero if a number of them is.
+// counted returns the number of responses plus failures, or -1 if any count is negative.
 func (b *Bin) told() int64 {
 	var sum int64
 	for _, a := range b.Answers {
@@ -166,17 +160,17 @@ func (b *Bin) told() int64 {
 	return sum
 }
 
-// WholeBins are the intervals of a client that lie inside in, in order.
+// WholeBins returns the client's bins that lie entirely within in, in order.
 func (s *Set) WholeBins(client string, in Interval) []Bin {
 	return s.bins(client, func(b Interval) bool { return in.From <= b.From && b.To <= in.To })
 }
 
-// EdgeBins are those of which a part lies inside and a part outside.
+// EdgeBins returns the client's bins that lie partly inside and partly outside in.
 func (s *Set) EdgeBins(client string, in Interval) []Bin {
 	return s.bins(client, func(b Interval) bool { return b.overlaps(in) && (b.From < in.From || in.To < b.To) })
 }
 
-// AnyBins are those of which any part lies inside.
+// OverlappingBins returns the client's bins that overlap in.
 func (s *Set) AnyBins(client string, in Interval) []Bin {
 	return s.bins(client, func(b Interval) bool { return b.overlaps(in) })
 }
@@ -193,8 +187,8 @@ func (s *Set) bins(client string, keep func(Interval) bool) []Bin {
 	return out
 }
 
-// traffic keeps an interval. They come in the order in which they ended, which
-// is not that in which they began: one slow request holds its own up only.
+// traffic stores a bin. Bins may arrive out of order, because a slow request delays only its own
+// bin.
 func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	if b.set.Traffic == nil {
 		b.set.Traffic = map[string][]Bin{}
@@ -202,8 +196,7 @@ func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], Bin{Traffic: *tr, T: t})
 }
 
-// finishTraffic puts the intervals in order, finds what is not known of the
-// requests, and reads the series.
+// finishTraffic sorts the bins, adds gaps for missing data, and computes the traffic series.
 func (b *builder) finishTraffic() {
 	for _, client := range sortedKeys(b.set.Traffic) {
 		bins := b.set.Traffic[client]
@@ -222,8 +215,7 @@ func (b *builder) finishTraffic() {
 	}
 }
 
-// track is one way of going through the intervals of a client; all series that
-// go the same way are read at once.
+// track groups the series with the same client and window, so that they are computed together.
 type track struct {
 	client   string
 	over     time.Duration
@@ -248,14 +240,14 @@ func (b *builder) slide(key track, readers []int) {
 			}
 		}
 		if key.over > 0 && span.To-bins[oldest].Span().From+(span.To-span.From) <= key.over {
-			continue // not full: one more would fit
+			continue // the window is not full yet
 		}
 		if key.punctual && 2*tally.Span < span.To-bins[oldest].Span().From {
-			continue // too little is left
+			continue // less than half of the window was on time
 		}
 		b.points(readers, tally, Point{T: span.To, Ref: bins[i].Ref()})
 	}
-	for _, i := range readers { // a receipt out of order is no time out of order, but a broken client may be
+	for _, i := range readers { // a faulty client may report times out of order
 		b.series[i].Points = inTime(b.series[i].Points)
 	}
 }
@@ -269,20 +261,18 @@ func (b *builder) points(readers []int, tally *Tally, at Point) {
 	}
 }
 
-// inTime puts points in the order of their times and merges what is then equal.
+// sortByTime sorts points by time and merges consecutive equal values.
 func inTime(points []Point) []Point {
 	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.T, b.T) })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
 
-// seam is what two intervals that follow each other may be apart: the client's
-// clock is brought to that of the recording for each of them anew. Their numbers
-// say whether one is missing.
+// binTolerance is the allowed distance between consecutive bins, since the client's clock is
+// converted separately for each. Missing bins are detected by sequence number.
 const seam = time.Millisecond
 
-// unknown are the times of which the requests of a client are not known, as gaps
-// of its resource: before its first interval and after its last, what is missing
-// or overlaps between, and intervals of which the sums do not fit.
+// trafficGaps returns the periods in which a client's results are unknown: before its first bin,
+// after its last, where bins are missing or overlap, and where counts do not add up.
 func unknown(client string, bins []Bin, end time.Duration) []Gap {
 	var out []Gap
 	gap := func(from, to time.Duration, reason string, args ...any) {

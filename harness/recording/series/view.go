@@ -2,8 +2,8 @@ package series
 
 import "encoding/json"
 
-// View is the part of an API object that series are read from, over all kinds
-// that Reckon records. Reading one shape once is what keeps judging fast.
+// View holds the fields that series read, across all recorded kinds. Decoding each object once into
+// this one type keeps evaluation fast.
 type View struct {
 	Metadata struct {
 		Name              string            `json:"name"`
@@ -11,9 +11,9 @@ type View struct {
 		Labels            map[string]string `json:"labels"`
 		Annotations       map[string]string `json:"annotations"`
 		DeletionTimestamp string            `json:"deletionTimestamp"`
-		// UID tells an object from an earlier one of its name.
+		// UID distinguishes an object from an earlier one with the same name.
 		UID string `json:"uid"`
-		// ResourceVersion is another one after every write.
+		// ResourceVersion changes with every write.
 		ResourceVersion string   `json:"resourceVersion"`
 		Generation      int      `json:"generation"`
 		OwnerReferences []Owner  `json:"ownerReferences"`
@@ -34,8 +34,8 @@ type View struct {
 		UpdateStrategy struct {
 			RollingUpdate struct {
 				Partition *int `json:"partition"`
-				// MaxUnavailable is a number or a percentage, absent where the API
-				// server does not know it.
+				// MaxUnavailable is a number or a percentage. It is absent if the API server does
+				// not support the field.
 				MaxUnavailable json.RawMessage `json:"maxUnavailable"`
 			} `json:"rollingUpdate"`
 		} `json:"updateStrategy"`
@@ -56,9 +56,9 @@ type View struct {
 		AvailableReplicas int    `json:"availableReplicas"`
 		UpdatedReplicas   int    `json:"updatedReplicas"`
 		Phase             string `json:"phase"`
-		// ObservedGeneration is a number, and a text in a Rollout.
+		// ObservedGeneration is a string in a Rollout and a number in other kinds.
 		ObservedGeneration json.RawMessage `json:"observedGeneration"`
-		// TerminatingReplicas is absent where the API server does not know it.
+		// TerminatingReplicas is nil if the API server does not support the field.
 		TerminatingReplicas *int `json:"terminatingReplicas"`
 		// StatefulSet.
 		CurrentRevision string `json:"currentRevision"`
@@ -111,8 +111,8 @@ type Owner struct {
 	Controller bool   `json:"controller"`
 }
 
-// CurrentMetric is one reading of a HorizontalPodAutoscaler, in the order of its metrics:
-// a resource of the pods, or something outside of the cluster.
+// CurrentMetric is one entry of a HorizontalPodAutoscaler's status.currentMetrics: a resource
+// metric or an external metric.
 type CurrentMetric struct {
 	Resource struct {
 		Name    string `json:"name"`
@@ -133,7 +133,8 @@ type CurrentMetric struct {
 	} `json:"external"`
 }
 
-// Is says whether a condition of the type has the status ("True", "False", "Unknown").
+// HasCondition reports whether the condition of the given type has the given status ("True",
+// "False" or "Unknown").
 func (v *View) Is(condition, status string) bool {
 	for _, c := range v.Status.Conditions {
 		if c.Type == condition {
