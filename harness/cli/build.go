@@ -18,7 +18,10 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 // buildFlags say what is got beside the arguments, and where it goes beside the cache.
@@ -51,7 +54,7 @@ A bundle carries components to machines without a network, Go or any of these.`,
 				return a.buildList(cmd.Context(), output)
 			case bundle != "":
 				if len(args) > 0 {
-					return usage(fmt.Errorf("--import takes all that the bundle has: remove %s", strings.Join(args, " ")))
+					return exit.UsageError(fmt.Errorf("--import takes all that the bundle has: remove %s", strings.Join(args, " ")))
 				}
 				return a.importBundle(cmd.Context(), bundle)
 			}
@@ -91,12 +94,12 @@ func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request
 	for _, arg := range args {
 		req, err := toolchain.ParseRequest(arg)
 		if err != nil {
-			return nil, usage(err)
+			return nil, exit.UsageError(err)
 		}
 		out = append(out, req)
 	}
 	for _, drill := range drills {
-		p, err := planOf(ctx, drill, plan.Overrides{})
+		p, err := lookup.Plan(ctx, drill, plan.Overrides{})
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +112,7 @@ func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request
 
 func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	if err := cmp.Or(writable(f.export), writable(f.image)); err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	requests, err := requestsOf(ctx, args, f.drills)
 	if err != nil {
@@ -117,7 +120,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	}
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	build, portable := b.Build, f.export != "" || f.image != ""
 	if portable {
@@ -127,14 +130,14 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	for _, req := range requests {
 		artifact, err := build(ctx, req)
 		if err != nil {
-			return buildError(ctx, err)
+			return exit.BuildError(ctx, err)
 		}
 		if slices.ContainsFunc(built, func(other toolchain.Artifact) bool { return other.Dir == artifact.Dir }) {
 			continue
 		}
 		built = append(built, artifact)
 		if portable && artifact.NeedsIPv6() {
-			complaint(a.Err, fmt.Sprintf("warning: %s %s was downloaded, so it only runs where the address ::1 exists; "+
+			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s was downloaded, so it only runs where the address ::1 exists; "+
 				"with Go and the source module it is compiled and runs anywhere", artifact.Component, artifact.Version))
 		}
 		for _, img := range artifact.Images {
@@ -143,7 +146,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 		for _, bin := range artifact.Binaries {
 			fmt.Fprintf(a.Out, "%s %s  %s  sha256:%s\n", artifact.Component, artifact.Version, bin.Path, bin.SHA256)
 			if err := link(bin.Path, f.into); err != nil {
-				return usage(err)
+				return exit.UsageError(err)
 			}
 		}
 	}
@@ -162,7 +165,7 @@ func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	ref := toolchain.RunnerRef(ownVersion())
 	if err := writeWhole(f.image, func(w io.Writer) error { return toolchain.WriteRunner(w, ref, self, built) }); err != nil {
@@ -187,14 +190,14 @@ func writable(file string) error {
 func writeWhole(file string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	err = errors.Join(write(f), f.Chmod(0o644), f.Close())
 	if err == nil {
 		err = os.Rename(f.Name(), file)
 	}
 	if err != nil {
-		return usage(errors.Join(err, os.Remove(f.Name())))
+		return exit.UsageError(errors.Join(err, os.Remove(f.Name())))
 	}
 	return nil
 }
@@ -202,21 +205,21 @@ func writeWhole(file string, write func(io.Writer) error) error {
 func (a *app) importBundle(ctx context.Context, file string) error {
 	f, err := os.Open(file)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	defer f.Close()
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	got, err := b.Import(ctx, f)
 	if err != nil {
-		return buildError(ctx, fmt.Errorf("%s: %w", file, err))
+		return exit.BuildError(ctx, fmt.Errorf("%s: %w", file, err))
 	}
 	for _, c := range got {
 		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Visible(c.Origin.Kind))
 		if here := runtime.GOOS + "/" + runtime.GOARCH; c.Platform != here {
-			complaint(a.Err, fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
+			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s is for %s and will not be used on %s", c.Component, c.Version, c.Platform, here))
 		}
 	}
 	return nil
@@ -266,11 +269,11 @@ func encodeEntries(w io.Writer, entries []toolchain.Entry) error {
 func (a *app) buildList(ctx context.Context, output string) error {
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	entries, err := b.List(ctx)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	if output == "json" {
 		return encodeEntries(a.Out, entries)

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 func newCampaigns(a *app) *cobra.Command {
@@ -19,7 +20,7 @@ func newCampaigns(a *app) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			all, err := listCampaigns(results)
 			if err != nil {
-				return usage(err)
+				return exit.UsageError(err)
 			}
 			if output == "json" {
 				return encode(a.Out, all)

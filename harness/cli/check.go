@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/check"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // checkFlags are the wishes of a check.
@@ -45,7 +46,7 @@ autoscaler allows; and to Deployments and StatefulSets when they are restarted, 
 or drained. Paths are manifests, Helm charts, and directories with both and with
 Applications of Argo CD.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitAborted),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Aborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github", "reckon check . --from v1.8.3 --to v1.9.2"),
 		Args: cobra.MinimumNArgs(1),
@@ -88,23 +89,23 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.Timeout)
 	}
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	r, err := f.report(ctx, paths)
 	if err != nil {
 		return err
 	}
-	code := ExitPass
+	code := exit.Pass
 	if failing(r) {
-		code = ExitFail
+		code = exit.Fail
 	}
 	for _, o := range outputs {
 		if err := o.write(r, code); err != nil {
 			return err
 		}
 	}
-	if code != ExitPass {
-		return &exitError{code: code}
+	if code != exit.Pass {
+		return &exit.Error{Code: code}
 	}
 	return nil
 }
@@ -151,23 +152,23 @@ func (f *checkFlags) places(paths []string) error {
 
 // report reads the fleet, asks, and sets apart what is accepted.
 func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
-	known, err := atOnce(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
+	known, err := exit.Interruptible(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
 	if err != nil {
-		return nil, usage(err)
+		return nil, exit.UsageError(err)
 	}
 	dir := f.against
 	if info, err := os.Stat(dir); dir != "" && (err != nil || !info.IsDir()) {
 		state, err := render.Checkout(ctx, "", f.against)
 		if err != nil {
-			return nil, usage(fmt.Errorf("--against %s: %w", f.against, err))
+			return nil, exit.UsageError(fmt.Errorf("--against %s: %w", f.against, err))
 		}
 		defer state.Remove()
 		dir = state.Dir
 	}
-	return atOnce(ctx, func() (*findings.Report, error) {
+	return exit.Interruptible(ctx, func() (*findings.Report, error) {
 		source, err := render.Read(ctx, paths, f.Options)
 		if err != nil {
-			return nil, usage(err)
+			return nil, exit.UsageError(err)
 		}
 		defer source.Close()
 		r := check.Run(source.Fleet, check.Options{Version: f.version, Deep: f.deep, Origin: source.Origin})
@@ -186,7 +187,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			o.Dir = dir
 			old, err := render.Read(ctx, paths, o)
 			if err != nil {
-				return nil, usage(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
+				return nil, exit.UsageError(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
 			}
 			defer old.Close()
 			was := check.Run(old.Fleet, check.Options{Version: f.version, Origin: old.Origin})

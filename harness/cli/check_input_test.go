@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // writeTree creates files below top. A content of "-> TARGET" creates a symbolic link.
@@ -136,7 +136,7 @@ func TestCheckReportsEachEscape(t *testing.T) {
 				t.Fatal(err)
 			}
 			code, output := checkInAllFormats(t, top, args...)
-			if code != cli.ExitFail || strings.Contains(output, decoy) || !strings.Contains(output, "leads out of the repository") {
+			if code != exit.Fail || strings.Contains(output, decoy) || !strings.Contains(output, "leads out of the repository") {
 				t.Errorf("exit code %d:\n%s", code, output)
 			}
 			_, output = checkInAllFormats(t, top, append(args, "--allow-dir", "../outside")...)
@@ -166,7 +166,7 @@ func TestCheckNeverPrintsContentFromOutside(t *testing.T) {
 			rt.Fatal(err)
 		}
 		code, output := checkInAllFormats(t, top, args...)
-		if code != cli.ExitFail || strings.Contains(output, decoy) || !strings.Contains(output, "shop/pay") {
+		if code != exit.Fail || strings.Contains(output, decoy) || !strings.Contains(output, "shop/pay") {
 			rt.Fatalf("exit code %d:\n%s", code, output)
 		}
 	})
@@ -204,30 +204,30 @@ func TestManifestInput(t *testing.T) {
 		code int
 		want string
 	}{
-		"predict rollback-window --rollout broken.yaml": {cli.ExitUsage, "broken.yaml:22: yaml: "},
-		"search --rollout broken.yaml":                  {cli.ExitUsage, "broken.yaml:22: yaml: "},
-		"predict eviction --deployment web":             {cli.ExitUsage, "pdb.yaml:1: yaml: "},
-		"predict eviction --deployment web.yaml":        {cli.ExitPass, "unknown field spec.replica"},
-		"predict rollout --rollout misspelt.yaml":       {cli.ExitPass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
-		"predict rollout --rollout no-target.yaml":      {cli.ExitPass, "so this autoscaler is ignored"},
-		"predict rollout --rollout no-maximum.yaml":     {cli.ExitUsage, "spec.maxReplicas: expected a number"},
-		"predict rollout --rollout no-namespace.yaml":   {cli.ExitPass, "replicas are 20"},
-		"check no-target.yaml":                          {cli.ExitPass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
-		"check chart --values services/*/values.yaml":   {cli.ExitUsage, "leads out of the repository"},
-		"check misspelt.yaml":                           {cli.ExitPass, `note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
-		"check misspelt.yaml -o github":                 {cli.ExitPass, "::warning file=misspelt.yaml,line=5,"},
-		"check chart":                                   {cli.ExitPass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
-		"check unsafe.yaml --version=":                  {cli.ExitUsage, "--version: the version is missing"},
-		"check unsafe.yaml --version=argo-rollouts=":    {cli.ExitUsage, "--version: the version is missing"},
-		"check unsafe.yaml --from=v1.8.3 --to=":         {cli.ExitUsage, "one of the two versions is missing"},
-		"check unsafe.yaml --baseline bom.json":         {cli.ExitPass, "1 finding accepted"},
-		"check unsafe.yaml --baseline utf16.json":       {cli.ExitPass, "1 finding accepted"},
-		"check unsafe.yaml --allow-dir missing":         {cli.ExitUsage, "allowed directory missing: no such file"},
-		"check piped":                                   {cli.ExitFail, "piped/p.yaml:1: cannot be read: is no regular file"},
-		"check large.yaml":                              {cli.ExitUsage, "limit of 512 MiB"},
-		"check .":                                       {cli.ExitFail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
-		"predict rollout --rollout large.yaml":          {cli.ExitUsage, "limit of 512 MiB"},
-		"check unsafe.yaml --baseline large.yaml":       {cli.ExitUsage, "limit of 256 MiB"},
+		"predict rollback-window --rollout broken.yaml": {exit.Usage, "broken.yaml:22: yaml: "},
+		"search --rollout broken.yaml":                  {exit.Usage, "broken.yaml:22: yaml: "},
+		"predict eviction --deployment web":             {exit.Usage, "pdb.yaml:1: yaml: "},
+		"predict eviction --deployment web.yaml":        {exit.Pass, "unknown field spec.replica"},
+		"predict rollout --rollout misspelt.yaml":       {exit.Pass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
+		"predict rollout --rollout no-target.yaml":      {exit.Pass, "so this autoscaler is ignored"},
+		"predict rollout --rollout no-maximum.yaml":     {exit.Usage, "spec.maxReplicas: expected a number"},
+		"predict rollout --rollout no-namespace.yaml":   {exit.Pass, "replicas are 20"},
+		"check no-target.yaml":                          {exit.Pass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
+		"check chart --values services/*/values.yaml":   {exit.Usage, "leads out of the repository"},
+		"check misspelt.yaml":                           {exit.Pass, `note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
+		"check misspelt.yaml -o github":                 {exit.Pass, "::warning file=misspelt.yaml,line=5,"},
+		"check chart":                                   {exit.Pass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
+		"check unsafe.yaml --version=":                  {exit.Usage, "--version: the version is missing"},
+		"check unsafe.yaml --version=argo-rollouts=":    {exit.Usage, "--version: the version is missing"},
+		"check unsafe.yaml --from=v1.8.3 --to=":         {exit.Usage, "one of the two versions is missing"},
+		"check unsafe.yaml --baseline bom.json":         {exit.Pass, "1 finding accepted"},
+		"check unsafe.yaml --baseline utf16.json":       {exit.Pass, "1 finding accepted"},
+		"check unsafe.yaml --allow-dir missing":         {exit.Usage, "allowed directory missing: no such file"},
+		"check piped":                                   {exit.Fail, "piped/p.yaml:1: cannot be read: is no regular file"},
+		"check large.yaml":                              {exit.Usage, "limit of 512 MiB"},
+		"check .":                                       {exit.Fail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
+		"predict rollout --rollout large.yaml":          {exit.Usage, "limit of 512 MiB"},
+		"check unsafe.yaml --baseline large.yaml":       {exit.Usage, "limit of 256 MiB"},
 	} {
 		if code, stdout, stderr := inProcess(t, strings.Fields(args)...); code != c.code || !strings.Contains(stdout+stderr, c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", args, code, c.code, c.want, stdout, stderr)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 func newClean(a *app) *cobra.Command {
@@ -44,7 +45,7 @@ const abandoned = 6 * time.Hour
 func (a *app) clean(ctx context.Context, all bool) error {
 	providers, err := a.providers()
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	var removed []cluster.Removed
 	var clusterErr error
@@ -61,14 +62,14 @@ func (a *app) clean(ctx context.Context, all bool) error {
 	}
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	paths, buildErr := b.Clean(ctx, abandoned)
 	for _, p := range paths {
 		fmt.Fprintf(a.Out, "removed %s\n", p)
 	}
 	if err := errors.Join(clusterErr, buildErr); err != nil {
-		return &exitError{ExitCleanup, fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
+		return &exit.Error{Code: exit.Cleanup, Err: fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
 	}
 	if len(removed)+len(paths) == 0 {
 		fmt.Fprintln(a.Out, "nothing to remove")

@@ -19,9 +19,9 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
-	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/util/interrupt"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 // IO are the streams and the surroundings of a command.
@@ -43,29 +43,16 @@ func Main(ctx context.Context, args []string, streams IO) int {
 	root.SetErr(streams.Err)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		return ExitPass
+		return exit.Pass
 	}
-	code, ok := errors.AsType[*exitError](err)
+	code, ok := errors.AsType[*exit.Error](err)
 	if !ok { // of cobra: flags and numbers of arguments
-		code = &exitError{ExitUsage, fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
+		code = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
-	if code = code.unlessInterrupted(ctx); code.err != nil {
-		complaint(streams.Err, a.advised(code.err).Error())
+	if code = code.OrInterrupted(ctx); code.Err != nil {
+		progress.PrintError(streams.Err, a.advised(code.Err).Error())
 	}
-	return code.code
-}
-
-// complaint is a message on standard error. It may quote files, whose control characters
-// must not reach a terminal; logs are quoted by lines.
-func complaint(w io.Writer, text string) { fmt.Fprintln(w, "reckon: "+escapeLines(text)) }
-
-// escapeLines applies report.Visible to each line of text.
-func escapeLines(text string) string {
-	lines := strings.Split(text, "\n")
-	for i := range lines {
-		lines[i] = report.Visible(lines[i])
-	}
-	return strings.Join(lines, "\n")
+	return code.Code
 }
 
 // endings are the signals that end a command with its clean-up. A hang-up is
@@ -100,7 +87,7 @@ func newRoot(a *app) *cobra.Command {
 what really happened, and holds the recording against what a model of that
 controller version predicts.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitRefused, ExitCleanup),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
 		Example:       examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
@@ -128,20 +115,10 @@ controller version predicts.
 func endsAtOnce(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		_, err := atOnce(cmd.Context(), func() (struct{}, error) { return struct{}{}, run(cmd, args) })
+		_, err := exit.Interruptible(cmd.Context(), func() (struct{}, error) { return struct{}{}, run(cmd, args) })
 		return err
 	}
 	return cmd
-}
-
-// atOnce runs what only reads and computes, and does not wait for it when the command is
-// interrupted: a pipe that nobody writes to, or a fleet of thousands, would keep us.
-func atOnce[T any](ctx context.Context, do func() (T, error)) (T, error) {
-	value, err := interrupt.Call(ctx, do)
-	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		return value, errInterrupted
-	}
-	return value, err
 }
 
 // group makes a command whose work is done by its subcommands: on its own it
@@ -155,7 +132,7 @@ func group(cmd *cobra.Command) *cobra.Command {
 		for _, c := range cmd.Commands() {
 			names = append(names, c.Name())
 		}
-		return usage(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(), suggest.Hint(args[0], names), strings.Join(names, ", ")))
+		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(), suggest.Hint(args[0], names), strings.Join(names, ", ")))
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	return cmd

@@ -18,8 +18,10 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 func newCluster(a *app) *cobra.Command {
@@ -53,7 +55,7 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := f.check(cmd.Flags().Changed); err != nil {
-				return usage(err)
+				return exit.UsageError(err)
 			}
 			return a.clusterUp(cmd.Context(), f)
 		},
@@ -164,21 +166,21 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	}
 	c, err := provider.Up(ctx, opts)
 	if errors.Is(err, kind.ErrNoImage) && ctx.Err() == nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	if err != nil {
-		return &exitError{worst(codesOfFailure(ctx, err)), err}
+		return &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
 	}
 	err = livewatch.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
 	if err == nil && rollouts != nil {
-		st.line("starting Argo Rollouts %s", f.rollouts)
+		st.Printf("starting Argo Rollouts %s", f.rollouts)
 		err = rollouts.Accompany(ctx, c)
 	}
 	if err != nil {
 		err = errors.Join(err, cluster.Left("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
-		return &exitError{worst(codesOfFailure(ctx, err)), err}
+		return &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
 	}
-	st.line("cluster %s is up: %s", c.Name(), c.Fidelity())
+	st.Printf("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {
 		return encode(a.Out, map[string]string{"name": c.Name(), "provider": c.Provider(), "kubeconfig": c.Kubeconfig()})
 	}
@@ -187,44 +189,44 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 }
 
 // rolloutsToPlay builds the controller that is wished for, nil if none is.
-func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *status) (*engine.Rollouts, error) {
+func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *progress.Printer) (*engine.Rollouts, error) {
 	if f.rollouts == "" {
 		return nil, nil
 	}
 	root, err := a.clustersDir()
 	if err != nil {
-		return nil, usage(err)
+		return nil, exit.UsageError(err)
 	}
 	b, err := a.builder(st)
 	if err != nil {
-		return nil, usage(err)
+		return nil, exit.UsageError(err)
 	}
 	dir, version := plan.SplitVersion(f.rollouts)
 	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir, Unedited: cluster.Offered(f.provider).Has(cluster.Kubelet)})
 	if err != nil {
-		return nil, buildError(ctx, err)
+		return nil, exit.BuildError(ctx, err)
 	}
 	return &engine.Rollouts{Builder: b, Clock: a.Clock, Root: root, Parts: engine.Parts{scenario.ArgoRollouts: artifact}}, nil
 }
 
 // provider makes what a cluster to play with is made by, and builds its parts.
-func (a *app) provider(ctx context.Context, f upFlags, st *status) (cluster.Provider, error) {
+func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cluster.Provider, error) {
 	root, err := a.clustersDir()
 	if err != nil {
-		return nil, usage(err)
+		return nil, exit.UsageError(err)
 	}
 	e, err := a.engine("", false, st)
 	if err != nil {
-		return nil, usage(err)
+		return nil, exit.UsageError(err)
 	}
-	m := providers.Means{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.line("%s", step) }}
+	m := providers.Means{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.Printf("%s", step) }}
 	if !cluster.Offered(f.provider).Has(cluster.Kubelet) { // else its nodes have them
 		if m.Parts, err = e.Build(ctx, plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
-			return nil, buildError(ctx, err)
+			return nil, exit.BuildError(ctx, err)
 		}
 	}
 	provider, err := providers.New(f.provider, m)
-	return provider, usage(err)
+	return provider, exit.UsageError(err)
 }
 
 // providers are all that may have clusters here.
@@ -252,22 +254,22 @@ func newClusterDown(a *app) *cobra.Command {
 func (a *app) clusterDown(ctx context.Context, args []string) error {
 	all, err := a.allClusters(ctx)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	chosen, err := chooseCluster(all, args)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	providers, err := a.providers()
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	for _, p := range providers {
 		if p.Name() != chosen.Provider {
 			continue
 		}
 		if err := p.Down(ctx, chosen.Name); err != nil {
-			return &exitError{ExitCleanup, &cluster.LeftError{What: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
+			return &exit.Error{Code: exit.Cleanup, Err: &cluster.LeftError{What: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
 		}
 	}
 	fmt.Fprintf(a.Out, "removed cluster %s (%s), with all that ran in it\n", chosen.Name, chosen.Provider)
@@ -335,7 +337,7 @@ func newClusterList(a *app) *cobra.Command {
 func (a *app) clusterList(ctx context.Context, output string) error {
 	clusters, err := a.allClusters(ctx)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	if output == "json" {
 		return encode(a.Out, clusters)

@@ -8,6 +8,8 @@ import (
 
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
 )
 
 func newCompare(a *app) *cobra.Command {
@@ -43,16 +45,12 @@ Exit codes: 0 nothing differs, 1 something does, 3 not all could be compared.`,
 func (a *app) compare(ctx context.Context, names []string, results, output string) error {
 	var sides [2][]report.Run
 	for i, arg := range names {
-		from, err := parseSource(arg)
-		if err != nil {
-			return usage(err)
-		}
-		from.results = results
-		if sides[i], err = from.load(ctx); err != nil {
+		var err error
+		if sides[i], err = lookup.Load(ctx, arg, results); err != nil {
 			return err
 		}
 	}
-	c, err := compareRuns(names[0], sides[0], names[1], sides[1])
+	c, err := lookup.Compare(names[0], sides[0], names[1], sides[1])
 	if err != nil {
 		return err
 	}
@@ -63,24 +61,10 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	if !a.quiet {
 		fmt.Fprintln(a.Err, report.ComparisonStory(c))
 	}
-	if code == ExitPass {
+	if code == exit.Pass {
 		return nil
 	}
-	return &exitError{code: code}
-}
-
-// compareRuns compares judged runs.
-func compareRuns(nameA string, a []report.Run, nameB string, b []report.Run) (compare.Comparison, error) {
-	before, err := comparables(a)
-	if err != nil {
-		return compare.Comparison{}, err
-	}
-	after, err := comparables(b)
-	if err != nil {
-		return compare.Comparison{}, err
-	}
-	c, err := compare.Sides(nameA, before, nameB, after, compare.Options{})
-	return c, usage(err)
+	return &exit.Error{Code: code}
 }
 
 // comparedCode is as diff's where it can be: what was not compared is neither the
@@ -88,11 +72,11 @@ func compareRuns(nameA string, a []report.Run, nameB string, b []report.Run) (co
 func comparedCode(c compare.Comparison) int {
 	switch {
 	case c.Differences() > 0:
-		return ExitFail
+		return exit.Fail
 	case !c.Complete():
-		return ExitInconclusive
+		return exit.Inconclusive
 	}
-	return ExitPass
+	return exit.Pass
 }
 
 func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.Run, output string, code int) error {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 const committed = "../../results/baselines"
@@ -59,11 +59,11 @@ func TestCompare(t *testing.T) {
 func TestCompareAsPage(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "compare", "-o", "html", committed+"@drill=rollback-versions,argo-rollouts=v1.8.2", committed+"@drill=rollback-versions,argo-rollouts=v1.9.2")
-	if code != cli.ExitPass || strings.Contains(stdout, `class="chart"`) {
+	if code != exit.Pass || strings.Contains(stdout, `class="chart"`) {
 		t.Errorf("code %d of what does not differ, or a timeline of it", code)
 	}
 	code, stdout, _ = inProcess(t, "compare", "-o", "html", committed+"@drill=rollback-versions,argo-rollouts=v1.8.2", committed+"@drill=rollback-versions,argo-rollouts=v1.8.3")
-	if n := strings.Count(stdout, `class="chart"`); code != cli.ExitFail || n != 2 || strings.Contains(stdout, "http") {
+	if n := strings.Count(stdout, `class="chart"`); code != exit.Fail || n != 2 || strings.Contains(stdout, "http") {
 		t.Errorf("code %d, %d timelines", code, n)
 	}
 	for _, want := range []string{"claim exposure: ", "100, first at 2 available", "100, first at 1 available", "as both models predict, worse", "</html>"} {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -49,7 +49,7 @@ func TestEveryScenarioNotesUnreadVersions(t *testing.T) {
 				for _, command := range []string{"predict", "plan"} {
 					args := slices.Concat([]string{command, "scenario:" + s.Name(), "-o", "json"}, flags)
 					code, stdout, stderr := inProcess(t, args...)
-					if code != cli.ExitPass || !json.Valid([]byte(stdout)) {
+					if code != exit.Pass || !json.Valid([]byte(stdout)) {
 						t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 					}
 					want := min(1, len(flags)) // the default versions have all been read

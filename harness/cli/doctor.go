@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 func newDoctor(a *app) *cobra.Command {
@@ -40,7 +41,7 @@ type finding struct {
 func (a *app) doctor(ctx context.Context, output string) error {
 	cache, err := a.cacheDir()
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	looks := []func(context.Context) []finding{
 		func(ctx context.Context) []finding {
@@ -57,7 +58,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	for _, look := range looks {
 		found := within(ctx, look)
 		if ctx.Err() != nil { // what was found then is no finding
-			return &exitError{ExitAborted, errors.New("interrupted: not everything was looked at")}
+			return &exit.Error{Code: exit.Aborted, Err: errors.New("interrupted: not everything was looked at")}
 		}
 		if all = append(all, found...); output == "text" { // each as soon as it is known
 			a.tell(found)
@@ -69,7 +70,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 		}
 	}
 	if bad := lacks(all); bad > 0 {
-		return &exitError{ExitInvalid, fmt.Errorf("%d lacks: see above", bad)}
+		return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("%d lacks: see above", bad)}
 	}
 	return nil
 }

@@ -14,22 +14,24 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-func (a *app) builder(st *status) (*toolchain.Builder, error) {
+func (a *app) builder(st *progress.Printer) (*toolchain.Builder, error) {
 	cache, err := a.cacheDir()
 	if err != nil {
 		return nil, err
 	}
 	from, err := toolchain.ParseFrom(a.from)
 	if err != nil {
-		return nil, usage(fmt.Errorf("--from: %w", err))
+		return nil, exit.UsageError(fmt.Errorf("--from: %w", err))
 	}
 	return &toolchain.Builder{Cache: cache, Progress: st, Now: a.Clock.Now, From: from}, nil
 }
 
-func (a *app) engine(results string, keep bool, st *status) (*engine.Engine, error) {
+func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.Engine, error) {
 	builder, err := a.builder(st)
 	if err != nil {
 		return nil, err
@@ -39,11 +41,11 @@ func (a *app) engine(results string, keep bool, st *status) (*engine.Engine, err
 		return nil, err
 	}
 	return &engine.Engine{
-		Results: results, Builder: builder, Clock: a.Clock, Keep: keep, Reckon: ownVersion(), Progress: st.run,
+		Results: results, Builder: builder, Clock: a.Clock, Keep: keep, Reckon: ownVersion(), Progress: st.RunStep,
 		Provider: func(cell plan.Cell, parts engine.Parts) (cluster.Provider, error) {
 			m := providers.Means{Root: clusters, Parts: parts, Builder: builder, Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
 			if cluster.Offered(cell.Provider).Has(cluster.Kubelet) { // which takes long enough to tell of its parts
-				m.Progress = func(step string) { st.line("%s", step) }
+				m.Progress = func(step string) { st.Printf("%s", step) }
 			}
 			return providers.New(cell.Provider, m)
 		},
@@ -67,3 +69,5 @@ func (a *app) textOptions() report.TextOptions {
 	}
 	return report.TextOptions{Color: a.Getenv("NO_COLOR") == "", Width: width, Verbose: a.verbose}
 }
+
+func (a *app) newStatus() *progress.Printer { return progress.NewPrinter(a.Err, a.Clock, a.quiet) }

@@ -11,6 +11,9 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -74,12 +77,12 @@ func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
 		switch {
 		case !ok || f.Value.String() != "":
 		case slices.ContainsFunc(emptyAsBefore, func(use string) bool { return strings.HasSuffix(cmd.CommandPath()+" --"+f.Name, use) }):
-			complaint(a.Err, fmt.Sprintf("--%s is empty, and counts as not given", f.Name))
+			progress.PrintError(a.Err, fmt.Sprintf("--%s is empty, and counts as not given", f.Name))
 		default:
 			err = fmt.Errorf("--%s: %s is missing", f.Name, what)
 		}
 	})
-	return usage(err)
+	return exit.UsageError(err)
 }
 
 // drillArg wants the one argument that says what is asked about.
@@ -107,7 +110,7 @@ func before(cmd *cobra.Command, check func(*cobra.Command) error) {
 				return err
 			}
 		}
-		return usage(check(cmd))
+		return exit.UsageError(check(cmd))
 	}
 }
 
@@ -119,5 +122,21 @@ func parallelFlag(cmd *cobra.Command, parallel *int) {
 }
 
 func resultsFlag(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "results", defaultResults, "directory for results")
+	cmd.Flags().StringVar(dir, "results", lookup.DefaultResults, "directory for results")
+}
+
+// meanings are what the help says of the codes.
+var meanings = map[int]string{
+	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken", exit.Usage: "usage, drill file, or a component that cannot be had",
+	exit.Inconclusive: "inconclusive: too little was seen to tell", exit.Invalid: "invalid: the environment or the recorder failed",
+	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on", exit.Cleanup: "something is left that reckon clean removes",
+}
+
+// exits lists exit codes for a command's help.
+func exits(codes ...int) string {
+	out := "Exit codes:"
+	for _, code := range codes {
+		out += fmt.Sprintf("\n  %d  %s", code, meanings[code])
+	}
+	return out
 }

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // TestGatePages holds pages of results/gates against the recordings that decide them: `make
 // track-record` writes them anew.
 func TestGatePages(t *testing.T) {
 	t.Parallel()
-	for change, want := range map[string]int{"v1.9.2 v1.10.1": cli.ExitPass, "v1.9.2 v1.8.3": cli.ExitFail} {
+	for change, want := range map[string]int{"v1.9.2 v1.10.1": exit.Pass, "v1.9.2 v1.8.3": exit.Fail} {
 		t.Run(change, func(t *testing.T) {
 			t.Parallel()
 			args := append([]string{"gate", "argo-rollouts"}, strings.Fields(change)...)

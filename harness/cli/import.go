@@ -19,7 +19,9 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/importer"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
@@ -52,7 +54,7 @@ func newImport(a *app) *cobra.Command {
 
 What the evidence cannot answer is said first, and is never counted as held.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive),
 		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
 			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2", "reckon import connections.csv --connection-age 30m"),
 		Args: cobra.MinimumNArgs(1),
@@ -62,7 +64,7 @@ What the evidence cannot answer is said first, and is never counted as held.
 				err = f.check(files, cmd.Flags().Changed)
 			}
 			if err != nil {
-				return usage(err)
+				return exit.UsageError(err)
 			}
 			return a.importEvidence(cmd.Context(), files, f)
 		},
@@ -154,26 +156,26 @@ func readEvidence(paths []string) ([]importer.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := planOf(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
+		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario{}.Name(), plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err
 		}
 		if err := json.Unmarshal(p.Cells[0].Params, &f.Rollout); err != nil {
-			return usage(err)
+			return exit.UsageError(err)
 		}
 		f.Name = cmp.Or(f.Name, f.Rollout.Subject.Object().Name)
 	}
 	h, recorded, err := importer.Record(files, f.Known, ownVersion())
 	if errors.Is(err, infer.ErrNothing) {
-		return &exitError{ExitInconclusive, err}
+		return &exit.Error{Code: exit.Inconclusive, Err: err}
 	}
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(), Provider: h.Cluster.Provider, Repeat: 1}
 	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).Adopt(cell, 1, recorded)
 	if err != nil {
-		return &exitError{ExitInvalid, err}
+		return &exit.Error{Code: exit.Invalid, Err: err}
 	}
 	if f.output == "text" {
 		out.Run.Verdict.Notes = a.unaskedFirst(out.Run.Verdict.Notes)

@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -37,7 +38,7 @@ func TestInterruptEndsWhatOnlyReads(t *testing.T) {
 			interrupt()
 			var out, stderr bytes.Buffer
 			code := cli.Main(ctx, append(args, "--cache", t.TempDir()), cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
-			if code != cli.ExitAborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
+			if code != exit.Aborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
 				t.Errorf("code %d, %s%s", code, out.String(), stderr.String())
 			}
 		})
@@ -64,7 +65,7 @@ func TestJSON(t *testing.T) {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, append(strings.Fields(args), "-o", "json")...)
-			if code != cli.ExitPass || !json.Valid([]byte(stdout)) || !strings.Contains(stdout, want) {
+			if code != exit.Pass || !json.Valid([]byte(stdout)) || !strings.Contains(stdout, want) {
 				t.Errorf("code %d, no %s in\n%s%s", code, want, stdout, stderr)
 			}
 		})
@@ -78,7 +79,7 @@ func TestOutputHasTwoNames(t *testing.T) {
 	for _, args := range [][]string{{"drills"}, {"plan", "default"}, {"predict", "scaling"}, {"report", run}, {"judge", run}} {
 		_, want, _ := inProcess(t, append(args, "-o", "json")...)
 		for _, flag := range []string{"--output", "--format"} {
-			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != cli.ExitPass || got != want || !json.Valid([]byte(got)) {
+			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != exit.Pass || got != want || !json.Valid([]byte(got)) {
 				t.Errorf("%s %s: code %d, %s%s", args, flag, code, got, stderr)
 			}
 		}
@@ -132,16 +133,16 @@ func TestCompareCampaigns(t *testing.T) {
 	} {
 		_, picked, _ := strings.Cut(side, "@")
 		code, stdout, stderr := inProcess(t, "compare", "--results", results, side, strings.TrimSuffix("latest@"+picked, "@"))
-		if code != cli.ExitPass || stdout != "" || stderr != want {
+		if code != exit.Pass || stdout != "" || stderr != want {
 			t.Errorf("%s: code %d, %s%s", side, code, stdout, stderr)
 		}
 	}
 	code, _, stderr := inProcess(t, "compare", "--results", results, name+"@argo-rollouts=v1.8.2", name+"@argo-rollouts=v1.8.3")
-	if code != cli.ExitFail || !strings.HasPrefix(stderr, "2 cells compared: ") {
+	if code != exit.Fail || !strings.HasPrefix(stderr, "2 cells compared: ") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	code, _, stderr = inProcess(t, "compare", "--results", results, name, "yesterday")
-	if code != cli.ExitUsage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+results+", which `reckon campaigns` lists\n" {
+	if code != exit.Usage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+results+", which `reckon campaigns` lists\n" {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 }
@@ -161,7 +162,7 @@ func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
 		"gate --baselines " + results + " argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
 	} {
 		code, stdout, stderr := inProcess(t, append(strings.Fields(args), "--quiet", "--results", results)...)
-		if code == cli.ExitPass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {
+		if code == exit.Pass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {
 			t.Errorf("%s: code %d, %s%s", args, code, stdout, stderr)
 		}
 	}
@@ -178,7 +179,7 @@ func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
 	}
 	code, stdout, stderr := inProcess(t, "plan", "gate", "kubernetes", "v1.34.2", "v1.37.2", "--drill", drill, "-o", "json")
 	p := &plan.Plan{Parallel: 1}
-	if err := json.Unmarshal([]byte(stdout), p); code != cli.ExitPass || err != nil || len(p.Cells) != 4 {
+	if err := json.Unmarshal([]byte(stdout), p); code != exit.Pass || err != nil || len(p.Cells) != 4 {
 		t.Fatalf("code %d, %v, %d cells, %s", code, err, len(p.Cells), stderr)
 	}
 	results := finished(t, campaign.Manifest{
@@ -186,7 +187,7 @@ func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
 		Gate: &campaign.Gate{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
 	})
 	code, stdout, stderr = inProcess(t, "gate", "--resume", "--results", results, "-o", "json", "--cache", t.TempDir())
-	if code != cli.ExitPass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
+	if code != exit.Pass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 	if pages, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.PageFile)); len(pages) == 0 {

@@ -14,6 +14,9 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 func newJudge(a *app) *cobra.Command {
@@ -25,7 +28,7 @@ func newJudge(a *app) *cobra.Command {
 as it is; a verdict that changed is said so. A recording that was cut or edited
 is refused.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid),
 		Example: examples("reckon judge results/runs/latest", "reckon judge results/runs/*-nightly-* -o junit"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -45,31 +48,31 @@ func (a *app) judge(dirs []string, output string) error {
 		}
 		run, err := engine.Judge(engine.RunDir(dir), engine.Prediction)
 		if err != nil {
-			complaint(a.Err, "refused: "+err.Error())
-			codes = append(codes, ExitInvalid)
+			progress.PrintError(a.Err, "refused: "+err.Error())
+			codes = append(codes, exit.Invalid)
 			continue
 		}
 		a.noteChange(dir, run.Verdict)
 		runs = append(runs, run)
-		codes = append(codes, codeOf(run.Verdict.Outcome))
+		codes = append(codes, exit.ForOutcome(run.Verdict.Outcome))
 	}
-	code := worst(codes)
+	code := exit.Worst(codes)
 	if err := errors.Join(a.print(runs, output, code), a.lastLine(runs, 0, output)); err != nil {
 		return err
 	}
-	if code == ExitPass {
+	if code == exit.Pass {
 		return nil
 	}
-	return &exitError{code: code}
+	return &exit.Error{Code: code}
 }
 
 // checkRunDir tells a mistyped path from a run that cannot be judged.
 func checkRunDir(dir string) error {
-	if slices.Contains(carried(), engine.RunDir(filepath.Clean(dir))) {
+	if slices.Contains(lookup.Embedded(), engine.RunDir(filepath.Clean(dir))) {
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return usage(fmt.Errorf("%s is no run directory", dir))
+		return exit.UsageError(fmt.Errorf("%s is no run directory", dir))
 	}
 	return nil
 }
@@ -82,7 +85,7 @@ func (a *app) noteChange(dir string, v judge.Verdict) {
 	}
 	now, renderErr := verdictText(v)
 	if err == nil && renderErr == nil && string(old) != now {
-		complaint(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
+		progress.PrintError(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }
 
@@ -99,7 +102,7 @@ func newReport(a *app) *cobra.Command {
 			}
 			run, err := engine.Judge(engine.RunDir(args[0]), engine.Prediction)
 			if err != nil {
-				return &exitError{ExitInvalid, fmt.Errorf("refused: %w", err)}
+				return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
 			}
 			switch output {
 			case "html":

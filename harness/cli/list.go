@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -82,7 +83,7 @@ type parameter struct {
 func (a *app) describe(name, output string) error {
 	s, err := scenarios.Get(name)
 	if err != nil {
-		return usage(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
+		return exit.UsageError(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
 	needs := s.Needs(s.Defaults())
 	d := described{listed: listed{s.Name(), s.Summary()}, Components: map[string][]string{}}

@@ -12,23 +12,24 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 // meanwhile answers a campaign of few cells before it begins, if components must be got
 // first: what the model says needs none of them, and compiling them takes long.
-func (w *work) meanwhile(cells []plan.Cell) {
-	if w.quiet || len(cells) > report.Few {
+func (a *app) meanwhile(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
+	if a.quiet || len(cells) > report.Few {
 		return
 	}
-	lacking := missing(w.engine.Builder, cells)
+	lacking := missing(b, cells)
 	if len(lacking) == 0 {
 		return
 	}
-	beside := *w.app
-	beside.Out = w.Err                                          // what is read on standard output is the runs'
+	beside := *a
+	beside.Out = a.Err                                          // what is read on standard output is the runs'
 	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // its errors are the runs' too
-	fmt.Fprintln(w.Err)
-	w.progress.line("the runs wait for %s", waitingFor(lacking, runtime.GOMAXPROCS(0)))
+	fmt.Fprintln(a.Err)
+	st.Printf("the runs wait for %s", waitingFor(lacking, runtime.GOMAXPROCS(0)))
 }
 
 // missing are the components of cells that are not in the cache.
@@ -54,5 +55,5 @@ func waitingFor(missing []toolchain.Request, processors int) string {
 		compiling += c.Takes
 	}
 	return fmt.Sprintf("%s: minutes where they are downloaded, up to about %s where they are compiled",
-		strings.Join(names, ", "), roughly(compiling/time.Duration(processors)))
+		strings.Join(names, ", "), progress.RoundDuration(compiling/time.Duration(processors)))
 }

@@ -7,7 +7,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
-	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -26,12 +26,11 @@ func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {
 			t.Parallel()
 			var out, said strings.Builder
 			a := &app{IO: IO{Out: &out, Err: &said, Clock: clock.RealClock{}}, quiet: c.quiet}
-			p, err := planOf(t.Context(), c.drill, plan.Overrides{})
+			p, err := lookup.Plan(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			w := &work{app: a, engine: &engine.Engine{Builder: &toolchain.Builder{Cache: t.TempDir()}}, progress: &progress{status: a.newStatus()}}
-			w.meanwhile(p.Cells)
+			a.meanwhile(&toolchain.Builder{Cache: t.TempDir()}, a.newStatus(), p.Cells)
 			if out.String() != "" || len(c.want) == 0 && said.String() != "" {
 				t.Errorf("on standard output %q, beside it %q", out.String(), said.String())
 			}

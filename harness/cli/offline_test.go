@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // inProcess runs a command in this process.
@@ -59,7 +60,7 @@ func TestOutputsMatchTheirGoldenFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, strings.Fields(args)...)
-			if code != cli.ExitPass || stderr != "" {
+			if code != exit.Pass || stderr != "" {
 				t.Fatalf("code %d, %s", code, stderr)
 			}
 			golden.Check(t, name+".golden", []byte(stdout))
@@ -168,15 +169,15 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 	t.Parallel()
 	code, _, stderr := inProcess(t, "plan", "single-replica-restart", "--provider", "kind")
 	const want = "this is the drill single-replica-restart, and the scenario of that name can run so: scenario:single-replica-restart"
-	if code != cli.ExitUsage || !strings.Contains(stderr, want) {
+	if code != exit.Usage || !strings.Contains(stderr, want) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	code, stdout, stderr := inProcess(t, "plan", "scenario:single-replica-restart", "--provider", "kind")
-	if code != cli.ExitPass || !strings.Contains(stdout, "drill single-replica-restart: 1 cell") {
+	if code != exit.Pass || !strings.Contains(stdout, "drill single-replica-restart: 1 cell") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 	code, _, stderr = inProcess(t, "plan", "single-replica-restart", "--provider", "kind", "--set", "flap=true", "--set", "minReadySeconds=4")
-	if code != cli.ExitUsage || strings.Contains(stderr, "scenario:") {
+	if code != exit.Usage || strings.Contains(stderr, "scenario:") {
 		t.Errorf("what the scenario cannot do either: code %d, %s", code, stderr)
 	}
 }
@@ -184,7 +185,7 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 func TestGroupsPrintTheirHelp(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{nil, {"cluster"}} {
-		if code, stdout, stderr := inProcess(t, args...); code != cli.ExitPass || !strings.Contains(stdout, "Available Commands") || stderr != "" {
+		if code, stdout, stderr := inProcess(t, args...); code != exit.Pass || !strings.Contains(stdout, "Available Commands") || stderr != "" {
 			t.Errorf("%q: code %d, %s%s", args, code, stdout, stderr)
 		}
 	}
@@ -207,7 +208,7 @@ func TestSchemaIsThatOfTheDrills(t *testing.T) {
 	}
 	var escaped bytes.Buffer
 	json.HTMLEscape(&escaped, got.Bytes())
-	if code != cli.ExitPass || stderr != "" || escaped.String() != string(want) {
+	if code != exit.Pass || stderr != "" || escaped.String() != string(want) {
 		t.Errorf("code %d, %s, schema\n%s\nwant\n%s", code, stderr, escaped.String(), want)
 	}
 }
@@ -215,7 +216,7 @@ func TestSchemaIsThatOfTheDrills(t *testing.T) {
 func TestVersionNamesEveryComponent(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "version")
-	if code != cli.ExitPass || !strings.HasPrefix(stdout, "reckon ") || !strings.Contains(stdout, runtime.Version()) {
+	if code != exit.Pass || !strings.HasPrefix(stdout, "reckon ") || !strings.Contains(stdout, runtime.Version()) {
 		t.Errorf("code %d, %s", code, stdout)
 	}
 	for _, c := range toolchain.Catalogue() {
@@ -290,11 +291,11 @@ func TestJudgeRefusesWhatIsNotWhole(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, "judge", c.dir)
-			if code != cli.ExitInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
+			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 				t.Errorf("code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 			code, stdout, stderr = inProcess(t, "report", c.dir)
-			if code != cli.ExitInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") {
+			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") {
 				t.Errorf("report: code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 		})
@@ -305,7 +306,7 @@ func TestAMistypedRunDirectoryIsAUsageError(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{"judge", "report"} {
 		code, stdout, stderr := inProcess(t, verb, filepath.Join(t.TempDir(), "no"))
-		if code != cli.ExitUsage || stdout != "" || !strings.HasSuffix(stderr, "is no run directory\n") {
+		if code != exit.Usage || stdout != "" || !strings.HasSuffix(stderr, "is no run directory\n") {
 			t.Errorf("%s: code %d\nstdout %s\nstderr %s", verb, code, stdout, stderr)
 		}
 	}
@@ -320,10 +321,10 @@ func TestJudgeEndsWithTheWorstCode(t *testing.T) {
 		outcome string
 		runs    int
 	}{
-		"an empty recording":          {[]string{empty}, cli.ExitInconclusive, "inconclusive", 1},
-		"a recording with a fault":    {[]string{faulty}, cli.ExitInvalid, "invalid", 1},
-		"both":                        {[]string{empty, faulty}, cli.ExitInvalid, "invalid", 2},
-		"one of two cannot be judged": {[]string{t.TempDir(), empty}, cli.ExitInvalid, "inconclusive", 1},
+		"an empty recording":          {[]string{empty}, exit.Inconclusive, "inconclusive", 1},
+		"a recording with a fault":    {[]string{faulty}, exit.Invalid, "invalid", 1},
+		"both":                        {[]string{empty, faulty}, exit.Invalid, "invalid", 2},
+		"one of two cannot be judged": {[]string{t.TempDir(), empty}, exit.Invalid, "inconclusive", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -368,7 +369,7 @@ func TestReportFormats(t *testing.T) {
 		"text": "INVALID", "json": `"outcome": "invalid"`, "markdown": "| ", "html": "<!doctype html>", "junit": "<testsuite",
 	} {
 		code, stdout, stderr := inProcess(t, "report", "--format", format, dir)
-		if code != cli.ExitPass || stderr != "" || !strings.Contains(strings.ToLower(stdout), strings.ToLower(want)) {
+		if code != exit.Pass || stderr != "" || !strings.Contains(strings.ToLower(stdout), strings.ToLower(want)) {
 			t.Errorf("%s: code %d, %s, %.200s", format, code, stderr, stdout)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -36,7 +37,7 @@ is written, and read access is enough. -o role prints the RBAC objects for the r
 			if yours.context != "" || output == roleOutput {
 				return a.planStaged(cmd.Context(), args[0], yours, o, output)
 			}
-			p, err := planOf(cmd.Context(), args[0], o)
+			p, err := lookup.Plan(cmd.Context(), args[0], o)
 			if err != nil {
 				return err
 			}

@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/search"
 )
 
 // checkPlatform refuses a command that needs Linux on another system, before it has any effect.
@@ -57,7 +59,7 @@ func (a *app) requireLinux() error {
 	if a.system() == "linux" {
 		return nil
 	}
-	return usage(fmt.Errorf("this command needs Linux, and this system is %s. Run it in the image, "+
+	return exit.UsageError(fmt.Errorf("this command needs Linux, and this system is %s. Run it in the image, "+
 		"which can access the files below the current directory:\n  %s", a.system(), dockerRun(a.args)))
 }
 
@@ -68,7 +70,7 @@ func dockerRun(args []string) string {
 	for i := 0; i < len(args); i++ {
 		switch name, _, hasValue := strings.Cut(args[i], "="); {
 		case name != "--cache" && name != "--clusters":
-			words = append(words, cmp.Or(quoted(args[i]), "''"))
+			words = append(words, cmp.Or(search.ShellQuote(args[i]), "''"))
 		case !hasValue:
 			i++
 		}

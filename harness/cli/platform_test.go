@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 func TestCommandsOnMacOS(t *testing.T) {
@@ -50,7 +51,7 @@ func TestCommandsOnMacOS(t *testing.T) {
 			if !refused {
 				return
 			}
-			if exit, ok := errors.AsType[*exitError](err); !ok || exit.code != ExitUsage || !strings.HasSuffix(err.Error(), "\n"+docker+line) {
+			if exitErr, ok := errors.AsType[*exit.Error](err); !ok || exitErr.Code != exit.Usage || !strings.HasSuffix(err.Error(), "\n"+docker+line) {
 				t.Errorf("want exit code 2 and the docker command: %v", err)
 			}
 			if left, err := os.ReadDir(cache); err != nil || len(left) > 0 {
@@ -63,8 +64,8 @@ func TestCommandsOnMacOS(t *testing.T) {
 func TestDoctorOnMacOSPointsToTheImage(t *testing.T) {
 	t.Parallel()
 	out, err := runOnMacOS(t, []string{"doctor"})
-	exit, ok := errors.AsType[*exitError](err)
-	if !ok || exit.code != ExitInvalid || !strings.Contains(out, "localhost/reckon run default") || strings.Contains(out, "memory") {
+	exitErr, ok := errors.AsType[*exit.Error](err)
+	if !ok || exitErr.Code != exit.Invalid || !strings.Contains(out, "localhost/reckon run default") || strings.Contains(out, "memory") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -13,9 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"reckon.dev/reckon/harness/workflow/campaign"
-	"reckon.dev/reckon/harness/workflow/job"
-	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // podsFlags say in which pods a campaign runs.
@@ -77,114 +72,4 @@ func (f *podsFlags) check(given func(flag string) bool) error {
 	}
 	f.Arch, err = nodeArch(f.Arch)
 	return err
-}
-
-// admit opens the way to a cluster that is trusted for Jobs, and settles the namespace.
-func (a *app) admit(ctx context.Context, f yoursFlags, pods *campaign.Pods) (*trust.Access, error) {
-	access, err := a.openTrusted(ctx, f, trust.Wish{Context: pods.Context, Namespace: pods.Namespace, Tier: trust.Jobs})
-	if err != nil {
-		return nil, err
-	}
-	if pods.Namespace == "" && len(access.Namespaces) > 1 {
-		return nil, usage(fmt.Errorf("--namespace is missing: expected one of %s", strings.Join(access.Namespaces, ", ")))
-	}
-	pods.Namespace = cmp.Or(pods.Namespace, access.Namespaces[0])
-	lacks, err := access.Missing(ctx, job.Rights(pods.Namespace))
-	if err == nil && len(lacks) > 0 {
-		err = access.Lacks(lacks)
-	}
-	if err != nil {
-		return nil, barred(err)
-	}
-	return access, nil
-}
-
-// beginInPods begins a campaign of cells that pods run.
-func (w *work) beginInPods(ctx context.Context, m campaign.Manifest, cells []plan.Cell) error {
-	m.Pods = &w.flags.pods.Pods
-	for _, c := range cells {
-		if err := job.Fits(c); err != nil {
-			return usage(fmt.Errorf("--on: %w", err))
-		}
-	}
-	if _, err := plan.Deal(cells, m.Pods.Shards); err != nil {
-		return usage(fmt.Errorf("--shards: %w", err))
-	}
-	access, err := w.admit(ctx, w.flags.yours, m.Pods)
-	if err != nil {
-		return err
-	}
-	if err := w.begin(m, cells); err != nil {
-		return err
-	}
-	defer w.campaign.Release()
-	return w.inPods(ctx, access, w.campaign.All())
-}
-
-// resumeInPods fetches what the campaign's Job has, or makes one for what is left.
-func (w *work) resumeInPods(ctx context.Context, left []campaign.Left) error {
-	defer w.campaign.Release()
-	access, err := w.admit(ctx, w.flags.yours, w.campaign.Pods)
-	if err != nil {
-		return err
-	}
-	return w.inPods(ctx, access, left)
-}
-
-// inEachPod is how many runs a pod has at a time. What a drill says of that is about one machine.
-func (w *work) inEachPod() int { return cmp.Or(w.flags.Parallel, w.campaign.Overrides.Parallel, 1) }
-
-// inPods has a Job run what is left, and reports the campaign.
-func (w *work) inPods(ctx context.Context, access *trust.Access, left []campaign.Left) error {
-	j, err := job.Of(&w.campaign.Manifest, access)
-	if err != nil {
-		return usage(err)
-	}
-	shards, err := job.Deal(left, j.Shards)
-	if err != nil {
-		return usage(err)
-	}
-	found, err := j.Start(ctx, job.Order{Reckon: w.campaign.Reckon, Parallel: w.inEachPod(), Shards: shards}, w.flags.keep)
-	if err != nil {
-		return &exitError{ExitInvalid, err}
-	}
-	if found {
-		w.progress.line("%s is still there: reading its logs", j)
-	} else {
-		w.progress.line("%s: %d shards", j, len(shards))
-	}
-	in := newIntake(w, left)
-	followed := j.Follow(ctx, in)
-	w.progress.pin("")
-	codes := w.leave(ctx, j, followed)
-	if errors.Is(followed, job.ErrImage) && len(codes) == 0 {
-		return usage(fmt.Errorf("--image %s: %w; `reckon build --for DRILL --image FILE` makes one to push", j.Image, followed))
-	}
-	results := in.results()
-	err = w.report(w.whole(results), codes...)
-	w.hint(results)
-	return err
-}
-
-// leave removes the Job where that can and is to be done, and returns the exit codes of how
-// following it ended.
-func (w *work) leave(ctx context.Context, j *job.Job, followed error) (codes []int) {
-	if ctx.Err() != nil {
-		complaint(w.Err, "interrupted")
-		codes = append(codes, ExitAborted)
-	}
-	var err error
-	switch {
-	case errors.Is(followed, job.ErrLost):
-		err = fmt.Errorf("%w; %s goes on, and its logs stay for a day unless `%s` removes it", followed, j, j.Removal())
-	case w.flags.keep:
-		complaint(w.Err, fmt.Sprintf("%s stays: `%s` removes it", j, j.Removal()))
-	default:
-		err = j.Remove(ctx)
-	}
-	if err != nil {
-		complaint(w.Err, err.Error())
-		codes = append(codes, ExitCleanup)
-	}
-	return codes
 }

@@ -17,12 +17,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/infra/component/componenttest"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/await"
 	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // A yard is a restricted namespace on real nodes, and an account with the printed Role.
@@ -112,15 +112,15 @@ func (y *yard) whole(c *command, cells int) {
 func TestACampaignAsAJob(t *testing.T) {
 	y := newYard(t)
 	y.start("trust", "-n", y.namespace, "--tier", "template").exits(0)
-	y.ends(y.campaign(1, 1), cli.ExitRefused, "this command needs jobs")
+	y.ends(y.campaign(1, 1), exit.Refused, "this command needs jobs")
 	y.start("trust", "-n", y.namespace, "--tier", "jobs").exits(0)
-	y.ends(y.campaign(1, 1, "--kubernetes", "v1.33.4"), cli.ExitUsage, "it lacks kubernetes v1.33.4")
-	y.ends(y.campaign(1, 1, "--image", "No/Name"), cli.ExitUsage, "InvalidImageName")
+	y.ends(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.Usage, "it lacks kubernetes v1.33.4")
+	y.ends(y.campaign(1, 1, "--image", "No/Name"), exit.Usage, "InvalidImageName")
 
 	c := y.campaign(8, 1)
 	await.Until(t, "a pod", func() bool { return len(y.pods()) > 0 })
 	c.signal(syscall.SIGINT)
-	y.ends(c, cli.ExitAborted)
+	y.ends(c, exit.Aborted)
 
 	y.losesLogs()
 	y.losesPods()
@@ -131,7 +131,7 @@ func (y *yard) losesLogs() {
 	c := y.campaign(4, 2)
 	c.await("2 shards")
 	y.wire.set(true)
-	c.exits(cli.ExitCleanup)
+	c.exits(exit.Cleanup)
 	await.Until(y.t, "the end of both pods", func() bool {
 		all := y.pods()
 		return len(all) == 2 && all[0].Status.Phase == corev1.PodSucceeded && all[1].Status.Phase == corev1.PodSucceeded
@@ -142,9 +142,9 @@ func (y *yard) losesLogs() {
 	}
 	y.wire.set(false)
 	c = y.reckon("--resume")
-	y.ends(c, cli.ExitInconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
+	y.ends(c, exit.Inconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
 	c = y.reckon("--resume")
-	y.ends(c, cli.ExitPass)
+	y.ends(c, exit.Pass)
 	y.whole(c, 4)
 }
 
@@ -162,7 +162,7 @@ func (y *yard) losesPods() {
 			y.do(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
 		}
 	}
-	y.ends(c, cli.ExitPass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
+	y.ends(c, exit.Pass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
 	if y.whole(c, 24); len(y.runDirs()) != before+24 {
 		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
 	}

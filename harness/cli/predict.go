@@ -14,6 +14,8 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
 )
@@ -35,7 +37,7 @@ func newPredict(a *app) *cobra.Command {
 			if slices.Contains(scenarios.Names(), name) { // also where a drill has the same name
 				name = drills.ScenarioPrefix + name
 			}
-			p, err := planOf(cmd.Context(), name, o)
+			p, err := lookup.Plan(cmd.Context(), name, o)
 			if err != nil {
 				return err
 			}
@@ -82,12 +84,12 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 	for _, c := range p.Cells {
 		s, params, err := c.Load()
 		if err != nil {
-			return usage(err)
+			return exit.UsageError(err)
 		}
 		in := scenario.Input{Params: params, Versions: plan.ModelVersions(c.Versions), On: cluster.Offered(c.Provider), Guards: c.Guards}
 		prediction, err := scenario.Predict(s, in)
 		if err != nil {
-			return usage(err)
+			return exit.UsageError(err)
 		}
 		key := keyOf(c.Name, prediction)
 		if output == "text" {

@@ -13,6 +13,8 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/suite"
 )
@@ -65,7 +67,7 @@ func TestRunsWithoutAVerdictAreNotForgotten(t *testing.T) {
 		var out strings.Builder
 		a := &app{IO: IO{Out: &out, Err: io.Discard}}
 		err := a.finish(results, output, "")
-		if code, ok := errors.AsType[*exitError](err); !ok || code.code != ExitInvalid {
+		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.Invalid {
 			t.Errorf("%s: %v", output, err)
 		}
 		if !strings.Contains(out.String(), want) {
@@ -82,7 +84,7 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 		{Cell: plan.Cell{Name: "b"}, Err: aborted}, {Cell: plan.Cell{Name: "c"}, Err: aborted},
 	}
 	var said strings.Builder
-	(&app{IO: IO{Err: &said}}).complain(results)
+	executor.PrintRunErrors(&said, results)
 	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not begun\n"; said.String() != want {
 		t.Errorf("%q, want %q", said.String(), want)
 	}
@@ -93,5 +95,19 @@ func TestEachCachedVersionIsListedOnce(t *testing.T) {
 	got := cachedVersions([]toolchain.Artifact{{Version: "v1", Size: 3 << 20}, {Version: "v2", Size: 1 << 20}, {Version: "v1", Size: 2 << 20}})
 	if want := []string{"v1 (5 MB)", "v2 (1 MB)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAReportThatCouldNotBeWrittenIsNotNamed(t *testing.T) {
+	t.Parallel()
+	dir := engine.RunDir(t.TempDir())
+	if got, want := executor.ReportLine(dir), "report: none could be written in "+string(dir); got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if err := os.WriteFile(dir.File(engine.HTMLFile), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := executor.ReportLine(dir), "report: "+dir.File(engine.HTMLFile); got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
@@ -37,7 +38,7 @@ func (a *app) printRBAC(f rbacFlags, rights []trust.Right) error {
 	if f.subject != "" {
 		parsed, err := trust.ParseSubject(f.subject)
 		if err != nil {
-			return usage(fmt.Errorf("--subject: %w", err))
+			return exit.UsageError(fmt.Errorf("--subject: %w", err))
 		}
 		subject = &parsed
 	}

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -78,7 +78,7 @@ func TestACampaignOfWhichNothingIsLeftIsReportedAgain(t *testing.T) {
 		if err := json.Unmarshal([]byte(stdout), &out); err != nil {
 			t.Fatalf("%v in %s%s", err, stdout, stderr)
 		}
-		if code != cli.ExitPass || out.Outcome != "pass" || len(out.Runs) != 10 || out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
+		if code != exit.Pass || out.Outcome != "pass" || len(out.Runs) != 10 || out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
 			t.Errorf("%s: code %d, %s, %d runs\n%s", name, code, out.Outcome, len(out.Runs), stderr)
 		}
 		for _, want := range []string{"10 of 10 runs are done", "reckon another began it"} {
@@ -142,14 +142,14 @@ func altered(t *testing.T, results string) string {
 
 func TestCampaignsAreListedWithWhatIsLeft(t *testing.T) {
 	t.Parallel()
-	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != cli.ExitPass || stdout != "no campaign has begun in no/such\n" {
+	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.Pass || stdout != "no campaign has begun in no/such\n" {
 		t.Errorf("code %d, %s", code, stdout)
 	}
 	results := done(t, nil)
 	list := func(want string) {
 		t.Helper()
 		code, stdout, stderr := inProcess(t, "campaigns", "--results", results)
-		if code != cli.ExitPass || !regexp.MustCompile(want).MatchString(stdout) {
+		if code != exit.Pass || !regexp.MustCompile(want).MatchString(stdout) {
 			t.Errorf("code %d, %s%s, want %s", code, stdout, stderr, want)
 		}
 	}

@@ -4,29 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
-	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/infra/cluster/kind"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/suite"
-	"reckon.dev/reckon/scenarios"
 )
-
-const defaultResults = "results"
 
 type runFlags struct {
 	plan.Overrides
@@ -66,7 +61,7 @@ tier jobs, and are filed here. -o role with -n prints the RBAC objects that this
 With --context a script is played on a Rollout of yours, as plan has shown it with the
 same flags: --plan takes the hash that it prints.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitAborted, ExitRefused, ExitCleanup),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
 		Example: examples("reckon run default", "reckon run my-drill.yaml --parallel 2 --junit junit.xml -o markdown",
 			"reckon run rollback-window --set replicas=3 --version argo-rollouts=v1.9.2", "reckon run --resume",
 			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",
@@ -80,14 +75,14 @@ same flags: --plan takes the hash that it prints.
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("parallel") && f.Parallel < 1 {
-				return usage(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", f.Parallel, drills.MaxParallel))
+				return exit.UsageError(fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", f.Parallel, drills.MaxParallel))
 			}
 			if !cmd.Flags().Changed(resumeFlag) {
 				return a.runAnew(cmd, args[0], f)
 			}
 			name, err := resumed(cmd, args, f.resume, planned)
 			if err != nil {
-				return usage(err)
+				return exit.UsageError(err)
 			}
 			return a.resume(cmd.Context(), name, f)
 		},
@@ -117,12 +112,12 @@ same flags: --plan takes the hash that it prints.
 func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
 	if f.output == roleOutput {
 		if f.pods.Namespace == "" {
-			return usage(errors.New("-o role prints the rights of --on in a --namespace, which is missing; those of --context prints `reckon plan`"))
+			return exit.UsageError(errors.New("-o role prints the rights of --on in a --namespace, which is missing; those of --context prints `reckon plan`"))
 		}
 		return a.printRBAC(f.rbac, job.Rights(f.pods.Namespace))
 	}
 	if err := f.pods.check(cmd.Flags().Changed); err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	if f.yours.context != "" {
 		return a.runStaged(cmd.Context(), drill, f.yours, f)
@@ -163,86 +158,26 @@ func (f *runFlags) check() error {
 	return suite.CheckFilters(f.label, f.versions)
 }
 
-func planOf(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
-	return atOnce(ctx, func() (*plan.Plan, error) {
-		d, err := drills.Find(arg)
-		if err != nil {
-			return nil, usage(err)
-		}
-		p, err := plan.New(d, o)
-		return p, usage(orScenario(arg, o, err))
-	})
-}
-
-// orScenario says of a drill that cannot run so that the scenario of its name can:
-// mostly it was that which was meant.
-func orScenario(arg string, o plan.Overrides, err error) error {
-	if err == nil || !slices.Contains(drills.Shipped(), arg) || !slices.Contains(scenarios.Names(), arg) {
-		return err
-	}
-	if _, alone := plan.New(drills.ForScenario(arg), o); alone != nil {
-		return err
-	}
-	return fmt.Errorf("%w; this is the drill %s, and the scenario of that name can run so: %s%s", err, arg, drills.ScenarioPrefix, arg)
-}
-
 func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err := f.check(); err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
-	p, err := planOf(ctx, arg, f.Overrides)
+	p, err := lookup.Plan(ctx, arg, f.Overrides)
 	if err != nil {
 		return err
 	}
 	if f.planHash != "" && f.planHash != p.Hash() {
-		return &exitError{ExitRefused, fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
+		return &exit.Error{Code: exit.Refused, Err: fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
 	}
 	w, err := a.newWork(f)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
-	err = w.anew(ctx, campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p})
+	err = w.Run(ctx, campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p})
 	if errors.Is(err, suite.ErrNothing) {
-		return usage(fmt.Errorf("%w: the filters %q and %q left none of %d", err, f.label, f.versions, len(p.Cells)))
+		return exit.UsageError(fmt.Errorf("%w: the filters %q and %q left none of %d", err, f.label, f.versions, len(p.Cells)))
 	}
 	return err
-}
-
-// anew runs a campaign of the cells that filters and shard leave.
-func (w *work) anew(ctx context.Context, m campaign.Manifest) error {
-	s, f, options := w.suite(m.Plan), w.flags, w.options()
-	options.LabelFilter, options.SemVerFilter = f.label, f.versions
-	if f.pods.Context != "" {
-		cells, err := s.Filtered(ctx, options)
-		if err != nil {
-			return err
-		}
-		return w.beginInPods(ctx, m, cells)
-	}
-	if f.shard != "" {
-		shard, err := plan.ParseShard(f.shard)
-		if err != nil {
-			return usage(fmt.Errorf("--shard: %w", err))
-		}
-		m.Part = &campaign.Part{}
-		s.Choose = choose(shard, m.Part)
-	}
-	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
-		if err := w.begin(m, cells); err != nil {
-			return err
-		}
-		return w.prepare(ctx, cells)
-	}
-	return w.carryOut(ctx, s, options)
-}
-
-// surviving runs what must clean up behind itself. Whoever read our progress may go away
-// meanwhile: that must not cost the clean-up, as a SIGPIPE that is not caught would.
-func surviving(run func() ([]suite.Result, error)) ([]suite.Result, error) {
-	broken := make(chan os.Signal, 1)
-	signal.Notify(broken, syscall.SIGPIPE)
-	defer signal.Stop(broken)
-	return run()
 }
 
 // Suite is the suite of a plan for callers that bring their own Ginkgo, such
@@ -253,73 +188,18 @@ func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &suite.Suite{Plan: p, Run: buildAndRun(e), Close: e.Close}, nil
-}
-
-// buildAndRun gets what a cell needs when it is run.
-func buildAndRun(e *engine.Engine) suite.RunFunc {
-	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
-		parts, err := e.Build(ctx, c)
-		if err != nil {
-			return nil, err
-		}
-		return e.Run(ctx, c, parts, repetition)
-	}
-}
-
-// buildAll builds what every cell needs before anything starts, so that a
-// version that cannot be had costs no cluster.
-func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Parts) error {
-	if err := prepareAll(ctx, e, cells); err != nil {
-		return err
-	}
-	for _, c := range cells {
-		parts, err := e.Build(ctx, c)
-		if err != nil {
-			return err
-		}
-		into[c.Name] = parts
-	}
-	return nil
-}
-
-// prepareAll looks for the images of nodes, once each. An environment that fails
-// otherwise makes runs invalid, which their verdicts say.
-func prepareAll(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {
-	type image struct{ provider, kubernetes, want string }
-	seen := map[image]bool{}
-	for _, c := range cells {
-		of := image{c.Provider, c.Versions[scenario.Kubernetes], c.NodeImage}
-		if seen[of] {
-			continue
-		}
-		seen[of] = true
-		if err := e.Prepare(ctx, c); errors.Is(err, kind.ErrNoImage) || err != nil && ctx.Err() != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func buildError(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return &exitError{ExitAborted, fmt.Errorf("interrupted while building: %w", err)}
-	}
-	if told, ok := errors.AsType[*exitError](err); ok {
-		return told
-	}
-	return usage(err)
+	return &suite.Suite{Plan: p, Run: executor.BuildAndRun(e), Close: e.Close}, nil
 }
 
 // finish prints the verdicts and picks the exit code, from those of the runs and those
 // that apply to all of them. Page is where all of them stand together.
 func (a *app) finish(results []suite.Result, output, page string, codes ...int) error {
 	for _, r := range results {
-		codes = append(codes, codesOf(r)...)
+		codes = append(codes, exit.ForResult(r)...)
 	}
-	a.complain(results)
-	runs, dirs := judged(results)
-	code, missing := worst(codes), len(results)-len(runs)
+	executor.PrintRunErrors(a.Err, results)
+	runs, dirs := executor.JudgedRuns(results)
+	code, missing := exit.Worst(codes), len(results)-len(runs)
 	if missing > 0 && output == "markdown" { // before a headline that does not know of them
 		fmt.Fprintf(a.Out, "> **NOT DONE**: %d of %d runs have no verdict\n\n", missing, len(results))
 	}
@@ -332,10 +212,10 @@ func (a *app) finish(results []suite.Result, output, page string, codes ...int) 
 	if err := a.lastLine(runs, missing, output); err != nil {
 		return err
 	}
-	if code == ExitPass {
+	if code == exit.Pass {
 		return nil
 	}
-	return &exitError{code: code}
+	return &exit.Error{Code: code}
 }
 
 // printPaths says where the reports are: of many runs only those that did not pass, and the
@@ -345,7 +225,7 @@ func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 	fmt.Fprintln(a.Out)
 	for i, dir := range dirs {
 		if !many || a.verbose || runs[i].Verdict.Outcome != judge.Pass {
-			fmt.Fprintln(a.Out, whereReport(dir))
+			fmt.Fprintln(a.Out, executor.ReportLine(dir))
 		}
 	}
 	if many {
@@ -353,46 +233,6 @@ func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 			fmt.Fprintln(a.Out, "note: "+note)
 		}
 		fmt.Fprintln(a.Out, "all runs: "+page)
-	}
-}
-
-// whereReport says where the report is, or that there is none: a full disk.
-func whereReport(dir engine.RunDir) string {
-	if _, err := os.Stat(dir.File(engine.HTMLFile)); err != nil {
-		return fmt.Sprintf("report: none could be written in %s", dir)
-	}
-	return "report: " + dir.File(engine.HTMLFile)
-}
-
-// judged are the results with a verdict, also where their reports could not be written.
-func judged(results []suite.Result) (runs []report.Run, dirs []engine.RunDir) {
-	for _, r := range results {
-		if r.Outcome != nil && r.Outcome.Run.Verdict.Outcome != "" {
-			runs, dirs = append(runs, r.Outcome.Run), append(dirs, r.Outcome.Dir)
-		}
-	}
-	return runs, dirs
-}
-
-// complain says why runs have no verdict, and what they left behind. Those that an
-// interrupt came before are counted only.
-func (a *app) complain(results []suite.Result) {
-	unbegun := 0
-	for _, r := range results {
-		_, aborted := errors.AsType[*engine.AbortError](r.Err)
-		if aborted && r.Outcome == nil {
-			unbegun++
-			continue
-		}
-		if r.Err != nil && !errors.Is(r.Err, errLacking) {
-			complaint(a.Err, fmt.Sprintf("%s, run %d: %v", r.Cell.Name, r.Repetition, r.Err))
-		}
-		if r.Outcome != nil && r.Outcome.Cleanup != nil {
-			complaint(a.Err, fmt.Sprintf("%s, run %d: %v", r.Cell.Name, r.Repetition, r.Outcome.Cleanup))
-		}
-	}
-	if unbegun > 0 {
-		fmt.Fprintf(a.Err, "reckon: %d of %d runs were not begun\n", unbegun, len(results))
 	}
 }
 

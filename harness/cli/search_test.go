@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/cli"
+	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // sticky is an abort that stands still since v1.9.
@@ -19,7 +19,7 @@ func sticky(more ...string) []string {
 func TestASearchTellsWhatItFound(t *testing.T) {
 	t.Parallel()
 	code, stdout, stderr := inProcess(t, sticky("--version", "argo-rollouts=v1.9.2", "--guard", "stuck", "--moves", "2")...)
-	if code != cli.ExitFail || stderr != "" {
+	if code != exit.Fail || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	for _, want := range []string{
@@ -38,7 +38,7 @@ func TestASearchTellsWhatItFound(t *testing.T) {
 func TestASearchThatFindsNothingSaysHowFarItWent(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, sticky("--version", "argo-rollouts=v1.8.3", "--guard", "stuck", "--moves", "2")...)
-	if code != cli.ExitPass || !strings.Contains(stdout, "None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
+	if code != exit.Pass || !strings.Contains(stdout, "None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -46,7 +46,7 @@ func TestASearchThatFindsNothingSaysHowFarItWent(t *testing.T) {
 func TestNothingFoundOnAnUnreadReleaseIsNoProof(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "search", "--deployment", "../../manifests/examples/web.yaml", "--version", "kubernetes=v1.99.0")
-	if code != cli.ExitInconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
+	if code != exit.Inconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -57,7 +57,7 @@ func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "found.yaml")
 	code, _, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set", "rollbackWindow=3", "--from", "v1.8.3", "--to", "v1.9.2",
 		"--moves", "3", "--drill", file, "-o", "json")
-	if code != cli.ExitPass || stderr != "" {
+	if code != exit.Pass || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	if _, err := os.Stat(file); err == nil {
@@ -71,7 +71,7 @@ func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 		}
 		More int
 	}
-	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != cli.ExitFail || stderr != "" || len(out.Faults) == 0 {
+	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != exit.Fail || stderr != "" || len(out.Faults) == 0 {
 		t.Fatalf("code %d, %v, %s%s", code, err, stderr, stdout)
 	}
 	code, stdout, stderr = inProcess(t, "predict", file, "-o", "json")
@@ -82,7 +82,7 @@ func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 			Limit, Expected float64
 		}
 	}
-	if err := json.Unmarshal([]byte(stdout), &keys); err != nil || code != cli.ExitPass || len(keys) != len(out.Faults) {
+	if err := json.Unmarshal([]byte(stdout), &keys); err != nil || code != exit.Pass || len(keys) != len(out.Faults) {
 		t.Fatalf("code %d, %v, %d cells of %d: %s", code, err, len(keys), len(out.Faults), stderr)
 	}
 	for i, key := range keys {
@@ -118,7 +118,7 @@ func TestASearchRefusesWhatItCannotUse(t *testing.T) {
 		{"more", `unknown command "more" for "reckon search"`},
 	} {
 		code, _, stderr := inProcess(t, append([]string{"search"}, strings.Fields(c.args)...)...)
-		if code != cli.ExitUsage || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
+		if code != exit.Usage || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: code %d, %s", c.args, code, stderr)
 		}
 	}

@@ -6,25 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
-
-// choose has a suite run the shard's cells of those that filters leave. What all shards
-// run together is noted in part.
-func choose(shard plan.Shard, part *campaign.Part) func([]plan.Cell) ([]plan.Cell, error) {
-	return func(cells []plan.Cell) ([]plan.Cell, error) {
-		dealt, err := plan.Deal(cells, shard.Of)
-		if err != nil {
-			return nil, fmt.Errorf("--shard %s: %w", shard, err)
-		}
-		part.Shard = shard
-		for _, c := range cells {
-			part.Cells = append(part.Cells, c.Name)
-		}
-		return dealt[shard.Number-1], nil
-	}
-}
 
 // dealtShard is a shard as `reckon plan --shards` tells of it.
 type dealtShard struct {
@@ -37,7 +21,7 @@ type dealtShard struct {
 func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
 	dealt, err := plan.Deal(p.Cells, shards)
 	if err != nil {
-		return usage(fmt.Errorf("--shards: %w", err))
+		return exit.UsageError(fmt.Errorf("--shards: %w", err))
 	}
 	var names []string
 	var out []dealtShard

@@ -15,10 +15,13 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
@@ -49,15 +52,15 @@ func (a *app) journals() (string, error) {
 func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.Rollout, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-		return nil, usage(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
+		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
 	}
 	o.Rollout, o.Versions = "", nil // are those of the cluster
-	p, err := planOf(ctx, arg, o)
+	p, err := lookup.Plan(ctx, arg, o)
 	if err != nil {
 		return nil, err
 	}
 	if len(p.Cells) != 1 || p.Cells[0].Scenario != (rollout.Scenario{}).Name() {
-		return nil, usage(fmt.Errorf("%s has %d cells, the first of the scenario %s: on a cluster of yours one script of the scenario %s is played at a time",
+		return nil, exit.UsageError(fmt.Errorf("%s has %d cells, the first of the scenario %s: on a cluster of yours one script of the scenario %s is played at a time",
 			arg, len(p.Cells), p.Cells[0].Scenario, rollout.Scenario{}.Name()))
 	}
 	cell := p.Cells[0]
@@ -76,7 +79,7 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*l
 // loadStaged loads a drill for the Rollout that --rollout names, and the tier needed to run it.
 func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.Rollout == "" {
-		return nil, "", usage(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
+		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
 	}
 	d, err := a.stagedDrill(ctx, arg, o)
 	if err != nil {
@@ -84,7 +87,7 @@ func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allo
 	}
 	d.AllowDrift = allowDrift
 	tier, err := livedrill.Tier(d.Script)
-	return d, tier, usage(err)
+	return d, tier, exit.UsageError(err)
 }
 
 // planStaged prints what a drill would do on an existing cluster. It needs read access only.
@@ -101,11 +104,11 @@ func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.
 	}
 	p, err := d.Plan(ctx)
 	if err != nil {
-		return barred(err)
+		return exit.AccessError(err)
 	}
 	lacks, err := d.Access.Missing(ctx, livedrill.Rights(d.Namespace, d.Name, d.Script))
 	if err != nil {
-		return barred(err)
+		return exit.AccessError(err)
 	}
 	if output == "json" {
 		return encode(a.Out, struct {
@@ -200,7 +203,7 @@ func leftOf(r livedrill.Rest) string {
 // runStaged plays a drill on a Rollout of somebody's, as a plan has shown it.
 func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *runFlags) error {
 	if f.planHash == "" {
-		return &exitError{ExitRefused, errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
+		return &exit.Error{Code: exit.Refused, Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
 	}
 	d, tier, err := a.loadStaged(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
@@ -209,24 +212,24 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 	if d.Site, d.Version, err = a.site(ctx, yours, d.Namespace, tier, f.Versions); err != nil {
 		return err
 	}
-	d.Results, d.Say = f.results, a.newStatus().line
+	d.Results, d.Say = f.results, a.newStatus().Printf
 	result, playErr := d.Play(ctx, f.planHash)
 	if _, refused := errors.AsType[*trust.Refusal](playErr); refused {
-		return &exitError{ExitRefused, playErr}
+		return &exit.Error{Code: exit.Refused, Err: playErr}
 	}
 	var codes []int
 	if result.Run.Verdict.Outcome != "" {
-		codes = append(codes, codeOf(result.Run.Verdict.Outcome))
+		codes = append(codes, exit.ForOutcome(result.Run.Verdict.Outcome))
 	}
 	if playErr != nil {
 		codes = append(codes, codeOfStaged(ctx, playErr))
 	}
-	code := worst(codes)
+	code := exit.Worst(codes)
 	err = a.printStagedRun(result, f.output, code)
 	if livedrill.IsStop(playErr) {
-		complaint(a.Err, "stopped: "+playErr.Error())
+		progress.PrintError(a.Err, "stopped: "+playErr.Error())
 	} else if playErr != nil {
-		complaint(a.Err, playErr.Error())
+		progress.PrintError(a.Err, playErr.Error())
 	}
 	if result.Restored != "" {
 		// Other formats are read by programs, and must stay alone on standard output.
@@ -236,10 +239,10 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 		}
 		fmt.Fprintln(to, report.Visible(result.Restored))
 	}
-	if err != nil || code == ExitPass {
+	if err != nil || code == exit.Pass {
 		return err
 	}
-	return &exitError{code: code}
+	return &exit.Error{Code: code}
 }
 
 // printStagedRun prints the report of a drill, if it has one.
@@ -262,11 +265,11 @@ func codeOfStaged(ctx context.Context, err error) int {
 	_, ended := errors.AsType[*livedrill.EndedError](err)
 	switch {
 	case cluster.LeftOf(err) != nil:
-		return ExitCleanup
+		return exit.Cleanup
 	case ended || ctx.Err() != nil:
-		return ExitAborted
+		return exit.Aborted
 	}
-	return ExitInvalid
+	return exit.Invalid
 }
 
 // cleanYours puts back what drills left on a cluster of somebody's.
@@ -277,11 +280,11 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 	}
 	dir, err := a.journals()
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	left, err := livedrill.Journals(dir, access.UID)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	if len(left) == 0 {
 		fmt.Fprintf(a.Out, "no drill left anything on %s\n", access.Context)
@@ -297,10 +300,10 @@ func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 		}, err
 	})
 	if _, refused := errors.AsType[*trust.Refusal](err); refused {
-		return &exitError{ExitRefused, err}
+		return &exit.Error{Code: exit.Refused, Err: err}
 	}
 	if err != nil {
-		return &exitError{ExitCleanup, err}
+		return &exit.Error{Code: exit.Cleanup, Err: err}
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
@@ -28,20 +29,10 @@ func (a *app) yours(f yoursFlags) trust.Place {
 
 // openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
 func (a *app) openTrusted(ctx context.Context, f yoursFlags, w trust.Wish) (*trust.Access, error) {
-	return atOnce(ctx, func() (*trust.Access, error) {
+	return exit.Interruptible(ctx, func() (*trust.Access, error) {
 		access, err := a.yours(f).Open(ctx, a.Clock.Now(), w)
-		return access, barred(err)
+		return access, exit.AccessError(err)
 	})
-}
-
-// barred gives an error on the way to a cluster of somebody's its exit code: what is not
-// trusted is refused, and a kubeconfig that cannot be read or a server that does not answer
-// is for the user to mend.
-func barred(err error) error {
-	if _, ok := errors.AsType[*trust.Refusal](err); ok {
-		return &exitError{ExitRefused, err}
-	}
-	return usage(err)
 }
 
 // trustDays is how long trust lasts that nobody gave an end.
@@ -61,7 +52,7 @@ UID of its namespace kube-system. watch, run, plan and clean refuse any other cl
 Run it again to change the tier or renew the entry. Only the namespaces that you name
 change. This command reads the namespace kube-system and writes nothing to the cluster.
 
-` + exits(ExitPass, ExitUsage, ExitRefused),
+` + exits(exit.Pass, exit.Usage, exit.Refused),
 		Example: examples("reckon trust --context stage -n shop", "reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -86,23 +77,23 @@ func (a *app) trust(ctx context.Context, f yoursFlags, c trust.Cluster) error {
 	end, err := time.Parse(time.DateOnly, c.Expires)
 	switch {
 	case err != nil:
-		return usage(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.Expires))
+		return exit.UsageError(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.Expires))
 	case end.AddDate(0, 0, 1).Before(now):
-		return usage(fmt.Errorf("--expires: %s is over", c.Expires))
+		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.Expires))
 	case !slices.Contains(trust.Tiers(), string(c.Tier)):
-		return usage(oneOf("tier", string(c.Tier), trust.Tiers()))
+		return exit.UsageError(oneOf("tier", string(c.Tier), trust.Tiers()))
 	case len(c.Namespaces) == 0 || slices.Contains(c.Namespaces, ""):
-		return usage(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
+		return exit.UsageError(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
 	}
 	place := a.yours(f)
 	seen, err := place.Look(ctx, f.context)
 	if err != nil {
-		return barred(err)
+		return exit.AccessError(err)
 	}
 	c.Context, c.Server, c.CA, c.UID = seen.Context, seen.Server, seen.CA, seen.UID
 	previous, err := trust.Add(f.trust, c)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	for _, namespace := range c.Namespaces {
 		if tier, known := previous[namespace]; known && tier != c.Tier {

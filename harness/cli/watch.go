@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
@@ -56,12 +57,12 @@ namespace: which of them does it touch? Its own namespace has to be trusted too.
 Nothing is written to the cluster. -o role prints the RBAC objects that watch and plan
 need. With --all they include the controller's namespace, by default argo-rollouts.
 
-` + exits(ExitPass, ExitFail, ExitUsage, ExitInconclusive, ExitInvalid, ExitRefused),
+` + exits(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Refused),
 		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -", "reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namespace == "" {
-				return usage(errors.New("--namespace is missing, such as -n shop"))
+				return exit.UsageError(errors.New("--namespace is missing, such as -n shop"))
 			}
 			if f.output == roleOutput {
 				return a.printRBAC(f.rbac, f.rights())
@@ -70,7 +71,7 @@ need. With --all they include the controller's namespace, by default argo-rollou
 				return a.watchAll(cmd.Context(), f)
 			}
 			if f.all || len(args) == 0 {
-				return usage(errors.New("expected a Rollout, such as rollout/checkout, or --all"))
+				return exit.UsageError(errors.New("expected a Rollout, such as rollout/checkout, or --all"))
 			}
 			return a.watch(cmd.Context(), args[0], f)
 		},
@@ -116,7 +117,7 @@ func release(versions []string) (string, error) {
 func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
 	version, err := release(versions)
 	if err != nil {
-		return livewatch.Site{}, "", usage(err)
+		return livewatch.Site{}, "", exit.UsageError(err)
 	}
 	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Namespace: namespace, Tier: tier})
 	if err != nil {
@@ -129,12 +130,12 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 	controller, err := site.Find(ctx)
 	switch {
 	case err == nil:
-		a.newStatus().line("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
+		a.newStatus().Printf("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
 		return site, controller.Version, nil
 	case errors.Is(err, livewatch.ErrNoVersion) && site.LocalVersion() != "":
 		return site, site.LocalVersion(), nil
 	}
-	return site, "", usage(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
+	return site, "", exit.UsageError(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
 }
 
 // watchAll judges an upgrade of the controller.
@@ -145,7 +146,7 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 	}
 	site := livewatch.Site{Access: access, Namespace: f.namespace, Clock: a.Clock}
 	if site.Controller, err = site.Find(ctx); err != nil {
-		return usage(fmt.Errorf("--all watches the controller's Deployment during an upgrade: %w", err))
+		return exit.UsageError(fmt.Errorf("--all watches the controller's Deployment during an upgrade: %w", err))
 	}
 	run := a.watched(site, f, "upgrade of Argo Rollouts", site.Controller.Version)
 	dir, out, err := run.Fleet(ctx)
@@ -155,17 +156,17 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 func (a *app) watched(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
 	return livewatch.Run{
 		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version, Gate: judge.Gate{Claims: "fail", Guards: "report"},
-		Results: f.results, Reckon: ownVersion(), Say: a.newStatus().line,
+		Results: f.results, Reckon: ownVersion(), Say: a.newStatus().Printf,
 	}
 }
 
 // seen tells what came out of a watch.
 func (a *app) seen(out report.Run, dir engine.RunDir, err error, f watchFlags) error {
 	if errors.Is(err, infer.ErrNothing) {
-		return &exitError{ExitInconclusive, fmt.Errorf("%s: %w", f.namespace, err)}
+		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
 	}
 	if err != nil {
-		return barred(err)
+		return exit.AccessError(err)
 	}
 	return a.told([]report.Run{out}, []engine.RunDir{dir}, f.output)
 }
@@ -173,7 +174,7 @@ func (a *app) seen(out report.Run, dir engine.RunDir, err error, f watchFlags) e
 func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	name, err := rolloutName(arg)
 	if err != nil {
-		return usage(err)
+		return exit.UsageError(err)
 	}
 	site, version, err := a.site(ctx, f.yoursFlags, f.namespace, trust.Watch, f.versions)
 	if err != nil {
@@ -192,17 +193,17 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 func (a *app) told(runs []report.Run, dirs []engine.RunDir, output string) error {
 	var codes []int
 	for _, r := range runs {
-		codes = append(codes, codeOf(r.Verdict.Outcome))
+		codes = append(codes, exit.ForOutcome(r.Verdict.Outcome))
 	}
-	code := worst(codes)
+	code := exit.Worst(codes)
 	if err := a.print(runs, output, code); err != nil {
 		return err
 	}
 	if output == "text" {
 		a.printPaths(runs, dirs, "")
 	}
-	if err := a.lastLine(runs, 0, output); err != nil || code == ExitPass {
+	if err := a.lastLine(runs, 0, output); err != nil || code == exit.Pass {
 		return err
 	}
-	return &exitError{code: code}
+	return &exit.Error{Code: code}
 }

@@ -1,4 +1,4 @@
-package cli
+package lookup
 
 import (
 	"cmp"
@@ -20,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/results"
 )
 
@@ -37,6 +38,17 @@ type choice struct{ key, value string }
 
 // chosenBy are the keys of a source beside the names of components.
 var chosenBy = []string{"drill", "scenario", "repetition"}
+
+// Load judges the recordings that arg names: PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH may also be
+// the name of a campaign in resultsDir.
+func Load(ctx context.Context, arg, resultsDir string) ([]report.Run, error) {
+	from, err := parseSource(arg)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	from.results = resultsDir
+	return from.load(ctx)
+}
 
 func parseSource(arg string) (source, error) {
 	path, list, ok := arg, "", false
@@ -85,9 +97,9 @@ func (c choice) takes(h recording.Header) bool {
 // those in its folder runs.
 func (s source) dirs() ([]engine.RunDir, error) {
 	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.Baselines {
-		return carried(), nil
+		return Embedded(), nil
 	}
-	in := cmp.Or(s.results, defaultResults)
+	in := cmp.Or(s.results, DefaultResults)
 	if m, of, ok := campaign.At(s.path); ok {
 		return recordingsOf(m, of)
 	}
@@ -114,6 +126,9 @@ func (s source) dirs() ([]engine.RunDir, error) {
 	}
 	return out, nil
 }
+
+// RunDirs returns all run directories at path, which names a directory or a campaign.
+func RunDirs(path string) ([]engine.RunDir, error) { return source{path: path}.dirs() }
 
 // runsIn are the directories in a directory that have a recording.
 func runsIn(dir string) []engine.RunDir {
@@ -149,7 +164,7 @@ func recordingsOf(m *campaign.Manifest, results string) ([]engine.RunDir, error)
 }
 
 // carried are the recordings in the program, which stand for those of a checkout.
-func carried() []engine.RunDir {
+func Embedded() []engine.RunDir {
 	var out []engine.RunDir
 	for _, dir := range results.Runs() {
 		out = append(out, engine.RunDir(dir))
@@ -180,7 +195,7 @@ func judgeAll(ctx context.Context, dirs []engine.RunDir) ([]report.Run, error) {
 func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, error) {
 	all, err := s.dirs()
 	if err != nil {
-		return nil, nil, usage(err)
+		return nil, nil, exit.UsageError(err)
 	}
 	seen := make([]recording.Header, len(all))
 	err = eachOf(ctx, len(all), func(i int) (err error) {
@@ -198,7 +213,7 @@ func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, 
 		}
 	}
 	if len(dirs) == 0 {
-		return nil, nil, usage(fmt.Errorf("none of the %d recordings in %s has %s", len(all), s.path, s.misses(seen)))
+		return nil, nil, exit.UsageError(fmt.Errorf("none of the %d recordings in %s has %s", len(all), s.path, s.misses(seen)))
 	}
 	return dirs, headers, nil
 }
@@ -217,7 +232,7 @@ func eachOf(ctx context.Context, n int, read func(i int) error) error {
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return &exitError{ExitInvalid, fmt.Errorf("refused: %w", err)}
+		return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
 	}
 	return nil
 }
@@ -261,13 +276,29 @@ func (c choice) of(h recording.Header) []string {
 }
 
 // comparables makes runs ready to be compared.
-func comparables(runs []report.Run) ([]compare.Run, error) {
+func Comparables(runs []report.Run) ([]compare.Run, error) {
 	out := make([]compare.Run, len(runs))
 	for i, r := range runs {
 		var err error
 		if out[i], err = engine.Comparable(r); err != nil {
-			return nil, &exitError{ExitInvalid, err}
+			return nil, &exit.Error{Code: exit.Invalid, Err: err}
 		}
 	}
 	return out, nil
 }
+
+// compareRuns compares judged runs.
+func Compare(nameA string, a []report.Run, nameB string, b []report.Run) (compare.Comparison, error) {
+	before, err := Comparables(a)
+	if err != nil {
+		return compare.Comparison{}, err
+	}
+	after, err := Comparables(b)
+	if err != nil {
+		return compare.Comparison{}, err
+	}
+	c, err := compare.Sides(nameA, before, nameB, after, compare.Options{})
+	return c, exit.UsageError(err)
+}
+
+const DefaultResults = "results"

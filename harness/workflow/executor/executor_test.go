@@ -1,4 +1,4 @@
-package cli
+package executor
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func three() *plan.Plan {
 func TestTheRestOfACampaignIsWhatIsLeftOfIt(t *testing.T) {
 	t.Parallel()
 	p := three()
-	w := &work{app: &app{}}
+	w := &Executor{}
 	s := w.rest(p, []campaign.Left{{Cell: p.Cells[0], Repetition: 2}, {Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
 	var got []string
 	for _, c := range s.Plan.Cells {
@@ -49,7 +49,7 @@ func ran(cell string, repetition int, o judge.Outcome, err error) suite.Result {
 
 func TestACampaignIsReportedInTheOrderOfItsPlan(t *testing.T) {
 	t.Parallel()
-	w := &work{campaign: &campaign.Campaign{Manifest: campaign.Manifest{Plan: three(), Chosen: []string{"a", "b", "c"}}}}
+	w := &Executor{campaign: &campaign.Campaign{Manifest: campaign.Manifest{Plan: three(), Chosen: []string{"a", "b", "c"}}}}
 	for _, r := range []struct {
 		cell       string
 		repetition int
@@ -94,7 +94,7 @@ func TestWhatIsLeftIsHintedAt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var said strings.Builder
-			w := &work{app: &app{IO: IO{Err: &said}}, flags: &runFlags{results: c.directory},
+			w := &Executor{Err: &said, flags: Options{Results: c.directory},
 				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: three(), Chosen: []string{"a", "b", "c"}}}}
 			w.hint(c.results)
 			if said.String() != c.want {

@@ -1,4 +1,4 @@
-package cli
+package upgrade
 
 import (
 	"path/filepath"
@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/results"
 )
@@ -20,18 +20,18 @@ import (
 // a gate compares with where no drill is named.
 func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 	t.Parallel()
-	for _, f := range []gateFlags{
-		{component: "argo-rollouts", from: "v1.8.3", to: "v1.9.2"},
-		{component: "argo-rollouts", from: "v1.10.1", to: "v1.9.2"},
-		{component: "kubernetes", from: "v1.34.2", to: "v1.37.2"},
+	for _, f := range []Gate{
+		{Component: "argo-rollouts", From: "v1.8.3", To: "v1.9.2"},
+		{Component: "argo-rollouts", From: "v1.10.1", To: "v1.9.2"},
+		{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
 	} {
-		t.Run(f.component+" "+f.from, func(t *testing.T) {
+		t.Run(f.Component+" "+f.From, func(t *testing.T) {
 			t.Parallel()
-			p, err := f.plan(t.Context())
+			p, err := f.Plan(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := runsOfCells(t, filepath.Join(root, results.Baselines), p.old)
+			want := runsOfCells(t, filepath.Join("../../..", results.Baselines), p.old)
 			// Below this package there is no such directory.
 			if got := runsOfCells(t, results.Baselines, p.old); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("carried:\n%s\nin a checkout:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -43,12 +43,12 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 	t.Parallel()
 	for given, want := range map[string]string{"": "v1.34.3", "v1.33.4": "v1.33.4"} {
-		f := &gateFlags{component: "argo-rollouts", from: "v1.8.3", to: "v1.9.2", Overrides: plan.Overrides{Kubernetes: given}}
-		p, err := f.plan(t.Context())
+		f := &Gate{Component: "argo-rollouts", From: "v1.8.3", To: "v1.9.2", Overrides: plan.Overrides{Kubernetes: given}}
+		p, err := f.Plan(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _ := p.joined(f)
+		all, _ := p.Join(f)
 		for _, c := range all.Cells {
 			if got := c.Versions["kubernetes"]; got != want {
 				t.Errorf("%s runs on %s, want %s", c.Name, got, want)
@@ -78,7 +78,7 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 			for _, v := range c.recorded {
 				runs = append(runs, compare.Run{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
 			}
-			got := matchRuns(runs, p.Cells)
+			got := lookup.MatchRuns(runs, p.Cells)
 			if !slices.Equal(got, c.want) {
 				t.Errorf("runs %v, want %v", got, c.want)
 			}
@@ -87,7 +87,7 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 				matched = append(matched, report.Run{Header: runs[i].Header})
 			}
 			var stderr strings.Builder
-			(&app{IO: IO{Err: &stderr}}).warnOfOtherKubernetes(matched, p)
+			warnOfOtherKubernetes(&stderr, matched, p)
 			if text := stderr.String(); !strings.Contains(text, c.warning) || (text == "") != (c.warning == "") {
 				t.Errorf("warning %q, want %q", text, c.warning)
 			}
@@ -95,50 +95,10 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 	}
 }
 
-// The bundle that `make dist` exports must serve every shipped drill that is not about
-// Kubernetes versions, and the default gate.
-func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
-	t.Parallel()
-	bundle, err := requestsOf(t.Context(), nil, nil)
-	if err != nil || !slices.Contains(bundle, toolchain.Request{Component: "kubernetes"}) {
-		t.Fatalf("the default bundle has %v, %v", bundle, err)
-	}
-	want := toolchain.ByName("kubernetes").Default
-	aboutVersions := []string{"kubernetes-upgrade", "nightly"}
-	for _, name := range drills.Shipped() {
-		d, err := drills.Find(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := d.Spec.Cluster.Kubernetes; got != "" {
-			t.Errorf("%s pins Kubernetes %s; remove it, so that the drill follows the default", name, got)
-		}
-		if slices.Contains(aboutVersions, name) {
-			continue
-		}
-		p, err := plan.New(d, plan.Overrides{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range p.Cells {
-			if got := c.Versions["kubernetes"]; got != want {
-				t.Errorf("%s: %s needs Kubernetes %s, the bundle has %s", name, c.Name, got, want)
-			}
-		}
-	}
-}
-
-func TestACarriedRunIsARunDirectory(t *testing.T) {
-	t.Parallel()
-	if err := checkRunDir("./" + results.Runs()[0] + "/"); err != nil {
-		t.Error(err)
-	}
-}
-
 // runsOfCells are the runs in a directory that are of cells of a plan.
 func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 	t.Helper()
-	dirs, err := source{path: dir}.dirs()
+	dirs, err := lookup.RunDirs(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +112,7 @@ func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return isOf(run, c) }) {
+		if slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return lookup.MatchesCell(run, c) }) {
 			out = append(out, h.RunID)
 		}
 	}

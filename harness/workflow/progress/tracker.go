@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"errors"
@@ -16,8 +16,8 @@ import (
 
 // progress tells how far a campaign is and when it will be done: in a log by a line for
 // each run that came to its end, on a terminal by one line that stays.
-type progress struct {
-	*status
+type Tracker struct {
+	*Printer
 	verbose  bool
 	parallel int
 	// all is how many runs the campaign has.
@@ -27,17 +27,20 @@ type progress struct {
 	durations *campaign.Durations
 	done      int
 	waiting   []plan.Cell // one for each run that has not begun
-	under     []*underWay
+	under     []*ActiveRun
 }
 
 // underWay is a run that has begun.
-type underWay struct {
+type ActiveRun struct {
 	cell  plan.Cell
 	since time.Time
 }
 
+// NewTracker returns a Tracker that prints to p. With verbose it prints the steps of every run.
+func NewTracker(p *Printer, verbose bool) *Tracker { return &Tracker{Printer: p, verbose: verbose} }
+
 // begin says what is to be run: left of all.
-func (p *progress) begin(all int, left []campaign.Left, parallel int, earlier *campaign.Durations) {
+func (p *Tracker) Begin(all int, left []campaign.Left, parallel int, earlier *campaign.Durations) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all, p.done, p.parallel, p.durations = all, all-len(left), parallel, earlier
@@ -47,14 +50,14 @@ func (p *progress) begin(all int, left []campaign.Left, parallel int, earlier *c
 }
 
 // outlook says how much is done and how long the rest takes.
-func (p *progress) outlook() string {
+func (p *Tracker) Summary() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return fmt.Sprintf("%d of %d runs are done%s", p.done, p.all, p.eta(", "))
 }
 
 // start notes that a run of the cell begins.
-func (p *progress) start(c plan.Cell) *underWay {
+func (p *Tracker) Start(c plan.Cell) *ActiveRun {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, w := range p.waiting {
@@ -63,14 +66,14 @@ func (p *progress) start(c plan.Cell) *underWay {
 			break
 		}
 	}
-	u := &underWay{c, p.clock.Now()}
+	u := &ActiveRun{c, p.clock.Now()}
 	p.under = append(p.under, u)
 	p.show("")
 	return u
 }
 
 // end notes that it came to its end, with or without a verdict.
-func (p *progress) end(u *underWay, repetition int, out *engine.Outcome, err error) {
+func (p *Tracker) End(u *ActiveRun, repetition int, out *engine.Outcome, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	took := p.clock.Since(u.since)
@@ -86,7 +89,7 @@ func (p *progress) end(u *underWay, repetition int, out *engine.Outcome, err err
 		eta = p.eta("; ")
 	}
 	if p.all > 1 && (!p.terminal || p.detailed() || !passed(out)) {
-		p.line("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, roughly(took), eta)
+		p.Printf("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, RoundDuration(took), eta)
 	}
 	p.show("")
 }
@@ -97,7 +100,7 @@ func passed(out *engine.Outcome) bool { return out != nil && out.Run.Verdict.Out
 
 // note counts a run that came to its end and returns the word for it. One that was
 // interrupted has not.
-func (p *progress) note(c plan.Cell, took time.Duration, out *engine.Outcome, err error) string {
+func (p *Tracker) note(c plan.Cell, took time.Duration, out *engine.Outcome, err error) string {
 	if _, aborted := errors.AsType[*engine.AbortError](err); aborted {
 		return interrupted
 	}
@@ -112,28 +115,28 @@ func (p *progress) note(c plan.Cell, took time.Duration, out *engine.Outcome, er
 }
 
 // detailed: few runs have their steps told on a terminal too.
-func (p *progress) detailed() bool { return p.all <= report.Few || p.verbose }
+func (p *Tracker) detailed() bool { return p.all <= report.Few || p.verbose }
 
 // step tells a step of a run.
-func (p *progress) step(e engine.Progress) {
+func (p *Tracker) Step(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.terminal || p.detailed() {
-		p.run(e)
+		p.RunStep(e)
 		return
 	}
 	p.show(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
 }
 
 // show renews the last line of a terminal.
-func (p *progress) show(detail string) {
+func (p *Tracker) show(detail string) {
 	if p.all > 1 {
-		p.pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.under), p.eta("; "), detail))
+		p.Pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.under), p.eta("; "), detail))
 	}
 }
 
 // eta says what is left and when it will be done, nothing at the end.
-func (p *progress) eta(lead string) string {
+func (p *Tracker) eta(lead string) string {
 	now := p.clock.Now()
 	var left []campaign.Remaining
 	for _, c := range p.waiting {
@@ -151,16 +154,16 @@ func (p *progress) eta(lead string) string {
 
 // spanWords are "3m10s to 4m50s", or "about 4m" where both ends read the same.
 func spanWords(s campaign.Span) string {
-	low, high := roughly(s.Low), roughly(s.High)
+	low, high := RoundDuration(s.Low), RoundDuration(s.High)
 	if low == high {
-		return "about " + roughly(s.Median)
+		return "about " + RoundDuration(s.Median)
 	}
 	return low + " to " + high
 }
 
 // roughly is a duration without digits that nobody believes: to seconds below a
 // minute, to ten seconds below ten minutes, to minutes above.
-func roughly(d time.Duration) string {
+func RoundDuration(d time.Duration) string {
 	grain := time.Minute
 	switch {
 	case d < time.Minute:

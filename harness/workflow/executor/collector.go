@@ -1,4 +1,4 @@
-package cli
+package executor
 
 import (
 	"errors"
@@ -6,14 +6,16 @@ import (
 
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // An intake files what pods hand out as runs of the campaign. Of a run that comes twice, as
 // its shard was begun again, the first result counts: nobody chooses among them.
 type intake struct {
-	work *work
+	owner *Executor
 
 	mu      sync.Mutex
 	awaited []*awaitedRun
@@ -21,31 +23,31 @@ type intake struct {
 
 type awaitedRun struct {
 	suite.Result
-	under *underWay
+	under *progress.ActiveRun
 }
 
-func newIntake(w *work, left []campaign.Left) *intake {
-	in := &intake{work: w}
+func newIntake(w *Executor, left []campaign.Left) *intake {
+	in := &intake{owner: w}
 	for _, l := range left {
-		in.awaited = append(in.awaited, &awaitedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: errLacking}})
+		in.awaited = append(in.awaited, &awaitedRun{Result: suite.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing}})
 	}
 	return in
 }
 
-func (in *intake) Say(text string) { in.work.progress.line("%s", report.Visible(text)) }
+func (in *intake) Say(text string) { in.owner.progress.Printf("%s", report.Visible(text)) }
 
 func (in *intake) Complain(text string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.work.progress.pin("")
-	complaint(in.work.Err, text)
+	in.owner.progress.Pin("")
+	progress.PrintError(in.owner.Err, text)
 }
 
 func (in *intake) Frame(f job.Frame) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, r := range in.awaited {
-		if r.Cell.Name == f.Cell && r.Repetition == f.Repetition && errors.Is(r.Err, errLacking) {
+		if r.Cell.Name == f.Cell && r.Repetition == f.Repetition && errors.Is(r.Err, exit.ErrRunMissing) {
 			in.take(r, f)
 		}
 	}
@@ -53,7 +55,7 @@ func (in *intake) Frame(f job.Frame) {
 
 func (in *intake) take(r *awaitedRun, f job.Frame) {
 	if r.under == nil {
-		r.under = in.work.progress.start(r.Cell)
+		r.under = in.owner.progress.Start(r.Cell)
 	}
 	switch {
 	case f.Begins():
@@ -61,9 +63,9 @@ func (in *intake) take(r *awaitedRun, f job.Frame) {
 	case f.Error != "":
 		r.Err = errors.New(f.Error)
 	default:
-		r.Outcome, r.Err = in.work.engine.Adopt(r.Cell, r.Repetition, f.Recording)
+		r.Outcome, r.Err = in.owner.engine.Adopt(r.Cell, r.Repetition, f.Recording)
 	}
-	in.work.progress.end(r.under, r.Repetition, r.Outcome, r.Err)
+	in.owner.progress.End(r.under, r.Repetition, r.Outcome, r.Err)
 }
 
 // results has one for each run that was awaited.

@@ -1,4 +1,4 @@
-package cli
+package search
 
 import (
 	"context"
@@ -10,12 +10,14 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // played is what a real controller made of a script.
-type played struct {
+type Confirmation struct {
 	Version string `json:"version"`
 	// Outcome is that of the run: pass where the controller did as the model says.
 	Outcome judge.Outcome `json:"outcome"`
@@ -25,7 +27,7 @@ type played struct {
 	Report  string   `json:"report,omitempty"`
 }
 
-func (p played) String() string {
+func (p Confirmation) String() string {
 	text := p.Version + ": as the model says"
 	switch p.Outcome {
 	case judge.Pass:
@@ -43,12 +45,12 @@ func (p played) String() string {
 // confirm plays what was found on real controllers. The codes are those of runs that tell
 // nothing: a script that goes as predicted is confirmed, and one that does not is a finding
 // against the model.
-func (a *app) confirm(ctx context.Context, s *sought, out *found) ([]int, error) {
-	p, err := s.runs(out.Faults)
+func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
+	p, err := s.Plan(out.Faults)
 	if err != nil {
 		return nil, err
 	}
-	results, codes, err := a.runAll(ctx, p, s.results)
+	results, codes, err := runPlan(ctx, p)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +58,7 @@ func (a *app) confirm(ctx context.Context, s *sought, out *found) ([]int, error)
 		i := slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name }) / len(s.versions)
 		run := s.playedBy(r)
 		if run.Outcome != judge.Pass && run.Outcome != judge.Fail {
-			codes = append(codes, codeOf(run.Outcome))
+			codes = append(codes, exit.ForOutcome(run.Outcome))
 		}
 		out.Faults[i].Played = append(out.Faults[i].Played, run)
 	}
@@ -64,7 +66,7 @@ func (a *app) confirm(ctx context.Context, s *sought, out *found) ([]int, error)
 }
 
 // runs is a plan with a cell for each script and version.
-func (s *sought) runs(all []wrong) (*plan.Plan, error) {
+func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
 	around := s.cell.ExpectedSec - of.Expected(s.params).Seconds()
 	for i, w := range all {
@@ -89,8 +91,8 @@ func (s *sought) runs(all []wrong) (*plan.Plan, error) {
 	return out, nil
 }
 
-func (s *sought) playedBy(r suite.Result) played {
-	out := played{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
+func (s *Search) playedBy(r suite.Result) Confirmation {
+	out := Confirmation{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
 	if r.Err != nil {
 		out.Why = []string{r.Err.Error()}
 	}
@@ -98,34 +100,11 @@ func (s *sought) playedBy(r suite.Result) played {
 		return out
 	}
 	v := r.Outcome.Run.Verdict
-	out.Outcome, out.Why, out.Report = v.Outcome, v.Reasons, whereReport(r.Outcome.Dir)
+	out.Outcome, out.Why, out.Report = v.Outcome, v.Reasons, executor.ReportLine(r.Outcome.Dir)
 	for _, c := range v.Claims {
 		if c.Status == judge.Broken {
 			out.Against = append(out.Against, fmt.Sprintf("%s: predicted %s, observed %s", c.ID, c.Predicted, c.Observed))
 		}
 	}
 	return out
-}
-
-// gateMoves is how long the scripts are that a gate searches: a second or two.
-const gateMoves = 4
-
-// addFound gives both versions of a gate the cells that no drill can have: scripts that end otherwise.
-func (f *gateFlags) addFound(ctx context.Context, p gatePlan) error {
-	if f.component != scenario.ArgoRollouts || f.search < 0 {
-		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
-	}
-	o := plan.Overrides{Rollout: f.Rollout, Kubernetes: f.Kubernetes, Repeat: f.Repeat}
-	s, err := seek(ctx, &searchFlags{Overrides: o, from: f.from, to: f.to, moves: gateMoves, most: f.search})
-	if err != nil {
-		return err
-	}
-	found, err := s.runs(s.find(ctx).Faults)
-	if err != nil {
-		return err
-	}
-	for pair := range slices.Chunk(found.Cells, len(s.versions)) {
-		p.old.Cells, p.new.Cells = append(p.old.Cells, pair[0]), append(p.new.Cells, pair[1])
-	}
-	return nil
 }

@@ -1,9 +1,10 @@
-package cli
+package progress
 
 import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,12 +12,26 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
+// complaint is a message on standard error. It may quote files, whose control characters
+// must not reach a terminal; logs are quoted by lines.
+func PrintError(w io.Writer, text string) { fmt.Fprintln(w, "reckon: "+escapeLines(text)) }
+
+// escapeLines applies report.Visible to each line of text.
+func escapeLines(text string) string {
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = report.Visible(lines[i])
+	}
+	return strings.Join(lines, "\n")
+}
+
 // status prints progress: plain lines, one for each change, so that a CI log
 // reads well; on a terminal a build's counter is one line that is rewritten.
-type status struct {
+type Printer struct {
 	out      io.Writer
 	terminal bool
 	quiet    bool
@@ -38,13 +53,14 @@ type buildMark struct {
 // every is how often a build reports in a log.
 const every = 10 * time.Second
 
-func (a *app) newStatus() *status {
-	f, ok := a.Err.(*os.File)
+// NewPrinter returns a Printer that writes to out, or prints nothing if quiet is set.
+func NewPrinter(out io.Writer, clock clock.PassiveClock, quiet bool) *Printer {
+	f, ok := out.(*os.File)
 	terminal := ok && term.IsTerminal(int(f.Fd()))
-	return &status{out: a.Err, terminal: terminal, quiet: a.quiet, clock: a.Clock, start: a.Clock.Now(), last: map[string]buildMark{}}
+	return &Printer{out: out, terminal: terminal, quiet: quiet, clock: clock, start: clock.Now(), last: map[string]buildMark{}}
 }
 
-func (s *status) line(format string, args ...any) {
+func (s *Printer) Printf(format string, args ...any) {
 	if s.quiet {
 		return
 	}
@@ -54,7 +70,7 @@ func (s *status) line(format string, args ...any) {
 	s.showBottom()
 }
 
-func (s *status) endPending() {
+func (s *Printer) endPending() {
 	if s.pending {
 		fmt.Fprint(s.out, "\r\x1b[K")
 		s.pending = false
@@ -63,7 +79,7 @@ func (s *status) endPending() {
 
 // pin keeps a text as the last line of a terminal; an empty one takes it away. Logs
 // have no last line.
-func (s *status) pin(text string) {
+func (s *Printer) Pin(text string) {
 	if s.quiet || !s.terminal {
 		return
 	}
@@ -74,16 +90,16 @@ func (s *status) pin(text string) {
 	s.showBottom()
 }
 
-func (s *status) showBottom() {
+func (s *Printer) showBottom() {
 	if s.bottom == "" {
 		return
 	}
-	fmt.Fprint(s.out, cut(s.bottom, s.width()))
+	fmt.Fprint(s.out, Truncate(s.bottom, s.width()))
 	s.pending = true
 }
 
 // width of the terminal, 80 where it does not say.
-func (s *status) width() int {
+func (s *Printer) width() int {
 	if f, ok := s.out.(*os.File); ok {
 		if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
 			return width
@@ -93,7 +109,7 @@ func (s *status) width() int {
 }
 
 // cut keeps a text on one line, which the terminal would not take away as a whole else.
-func cut(text string, width int) string {
+func Truncate(text string, width int) string {
 	runes := []rune(text)
 	if len(runes) < width {
 		return text
@@ -101,11 +117,11 @@ func cut(text string, width int) string {
 	return string(runes[:max(0, width-2)]) + "…"
 }
 
-func (s *status) run(p engine.Progress) { s.line("%s: %s", p.Cell, p.Text) }
+func (s *Printer) RunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
 
 // Update prints the progress of a build. Cache hits, which take milliseconds,
 // are not worth a line.
-func (s *status) Update(e toolchain.Event) {
+func (s *Printer) Update(e toolchain.Event) {
 	if s.quiet {
 		return
 	}
@@ -147,7 +163,7 @@ func (s *status) Update(e toolchain.Event) {
 	s.print("%s", text)
 }
 
-func (s *status) print(format string, args ...any) {
+func (s *Printer) print(format string, args ...any) {
 	s.endPending()
 	fmt.Fprintf(s.out, "%6.1fs  %s\n", s.clock.Since(s.start).Seconds(), fmt.Sprintf(format, args...))
 }

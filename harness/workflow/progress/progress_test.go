@@ -1,4 +1,4 @@
-package cli
+package progress
 
 import (
 	"context"
@@ -21,14 +21,14 @@ import (
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
 // watched is the progress of a campaign of runs that are said to take 10 s each.
-func watched(terminal bool, all, left, parallel int) (*progress, *clocktesting.FakeClock, *strings.Builder) {
+func watched(terminal bool, all, left, parallel int) (*Tracker, *clocktesting.FakeClock, *strings.Builder) {
 	out, clock := &strings.Builder{}, clocktesting.NewFakeClock(noon)
-	p := &progress{status: &status{out: out, terminal: terminal, clock: clock, start: noon, last: map[string]buildMark{}}}
+	p := &Tracker{Printer: &Printer{out: out, terminal: terminal, clock: clock, start: noon, last: map[string]buildMark{}}}
 	runs := make([]campaign.Left, left)
 	for i := range runs {
 		runs[i] = campaign.Left{Cell: tenSeconds, Repetition: i + 1}
 	}
-	p.begin(all, runs, parallel, &campaign.Durations{})
+	p.Begin(all, runs, parallel, &campaign.Durations{})
 	return p, clock, out
 }
 
@@ -53,10 +53,10 @@ func TestALogHasALineForEachRun(t *testing.T) {
 		{time.Second, ends(""), &engine.AbortError{Cause: context.Canceled}},
 		{20 * time.Second, ends(judge.Undecided), nil},
 	} {
-		u := p.start(tenSeconds)
-		p.step(engine.Progress{Cell: "scaling", Text: "quiet"})
+		u := p.Start(tenSeconds)
+		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
 		clock.Step(c.took)
-		p.end(u, i+1, c.out, c.err)
+		p.End(u, i+1, c.out, c.err)
 	}
 	want := `   0.0s  scaling: quiet
   20.0s  3 of 8  AS PREDICTED  scaling, run 1, in 20s; about 50s left, done about 12:01
@@ -79,14 +79,14 @@ func TestALogHasALineForEachRun(t *testing.T) {
 func TestATerminalHasOneLineThatStays(t *testing.T) {
 	t.Parallel()
 	p, clock, out := watched(true, 6, 6, 1)
-	u := p.start(tenSeconds)
-	p.step(engine.Progress{Cell: "scaling", Text: "quiet"})
+	u := p.Start(tenSeconds)
+	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
 	clock.Step(20 * time.Second)
-	p.end(u, 1, ends(judge.Pass), nil)
-	u = p.start(tenSeconds)
+	p.End(u, 1, ends(judge.Pass), nil)
+	u = p.Start(tenSeconds)
 	clock.Step(20 * time.Second)
-	p.end(u, 2, ends(judge.Fail), nil)
-	p.pin("")
+	p.End(u, 2, ends(judge.Fail), nil)
+	p.Pin("")
 	screen := screenOf(out.String())
 	want := []string{"  40.0s  2 of 6  NOT AS PREDICTED  scaling, run 2, in 20s; about 1m20s left, done about 12:02", ""}
 	if strings.Join(screen, "\n") != strings.Join(want, "\n") {
@@ -106,8 +106,8 @@ func TestATerminalHasOneLineThatStays(t *testing.T) {
 func TestAFewRunsHaveTheirStepsToldOnATerminalToo(t *testing.T) {
 	t.Parallel()
 	p, _, out := watched(true, report.Few, report.Few, 1)
-	p.start(tenSeconds)
-	p.step(engine.Progress{Cell: "scaling", Text: "quiet"})
+	p.Start(tenSeconds)
+	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
 	screen := screenOf(out.String())
 	if len(screen) != 2 || screen[0] != "   0.0s  scaling: quiet" || !strings.HasPrefix(screen[1], "0 of 4 runs done, 1 under way") {
 		t.Errorf("screen %q", screen)
@@ -118,7 +118,7 @@ func TestOneRunIsNoCampaignToWatch(t *testing.T) {
 	t.Parallel()
 	for _, terminal := range []bool{true, false} {
 		p, _, out := watched(terminal, 1, 1, 1)
-		p.end(p.start(tenSeconds), 1, ends(judge.Pass), nil)
+		p.End(p.Start(tenSeconds), 1, ends(judge.Pass), nil)
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())
 		}
@@ -130,8 +130,8 @@ func TestQuietIsQuiet(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
 		p, _, out := watched(terminal, 9, 9, 1)
 		p.quiet = true
-		p.step(engine.Progress{Cell: "scaling", Text: "quiet"})
-		p.end(p.start(tenSeconds), 1, ends(judge.Fail), nil)
+		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
+		p.End(p.Start(tenSeconds), 1, ends(judge.Fail), nil)
 		p.Update(toolchain.Event{Component: "etcd", Phase: toolchain.PhaseReady})
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())
@@ -154,7 +154,7 @@ func screenOf(written string) []string {
 func TestALineIsCutToTheTerminal(t *testing.T) {
 	t.Parallel()
 	for width, want := range map[int]string{80: "0 → 100", 8: "0 → 100", 7: "0 → 1…", 1: "…"} {
-		if got := cut("0 → 100", width); got != want {
+		if got := Truncate("0 → 100", width); got != want {
 			t.Errorf("%d columns: %q, want %q", width, got, want)
 		}
 	}
@@ -171,7 +171,7 @@ func TestDurationsAreSaidRoughly(t *testing.T) {
 		12*time.Minute + 40*time.Second: "13m",
 		2*time.Hour + 20*time.Second:    "2h0m",
 	} {
-		if got := roughly(d); got != want {
+		if got := RoundDuration(d); got != want {
 			t.Errorf("%s: %s, want %s", d, got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package lookup
 
 import (
 	"bytes"
@@ -15,12 +15,13 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // baselines returns the recordings of a version's cells, from any drill.
-func baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
-	return atOnce(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
+func Baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
+	return exit.Interruptible(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
 
 func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
@@ -32,15 +33,15 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	runs := make([]compare.Run, len(headers))
 	for i, h := range headers {
 		if runs[i], err = engine.Comparable(report.Run{Header: h}); err != nil {
-			return nil, &exitError{ExitInvalid, fmt.Errorf("refused: %s: %w", dirs[i], err)}
+			return nil, &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
 		}
 	}
 	var of []engine.RunDir
-	for _, i := range matchRuns(runs, p.Cells) {
+	for _, i := range MatchRuns(runs, p.Cells) {
 		of = append(of, dirs[i])
 	}
 	if len(of) == 0 {
-		return nil, usage(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
+		return nil, exit.UsageError(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run", flag, component, version, p.Drill))
 	}
 	return judgeAll(ctx, of)
 }
@@ -48,13 +49,13 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 // matchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
 // runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else
 // the newest one recorded.
-func matchRuns(runs []compare.Run, cells []plan.Cell) []int {
+func MatchRuns(runs []compare.Run, cells []plan.Cell) []int {
 	var out []int
 	for _, c := range cells {
 		byVersion := map[string][]int{}
 		for i, r := range runs {
-			if isOf(r, c) {
-				version := kubernetesOf(r.Header)
+			if MatchesCell(r, c) {
+				version := KubernetesVersion(r.Header)
 				byVersion[version] = append(byVersion[version], i)
 			}
 		}
@@ -69,7 +70,7 @@ func matchRuns(runs []compare.Run, cells []plan.Cell) []int {
 }
 
 // kubernetesOf returns the Kubernetes version that a run was recorded on.
-func kubernetesOf(h recording.Header) string {
+func KubernetesVersion(h recording.Header) string {
 	for _, c := range h.Components {
 		if c.Name == scenario.Kubernetes {
 			return c.Version
@@ -78,22 +79,9 @@ func kubernetesOf(h recording.Header) string {
 	return ""
 }
 
-// warnOfOtherKubernetes warns if baselines come from a Kubernetes version that p does not use,
-// because a difference could then be caused by Kubernetes.
-func (a *app) warnOfOtherKubernetes(baselines []report.Run, p *plan.Plan) {
-	for _, r := range baselines {
-		recorded := kubernetesOf(r.Header)
-		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
-			complaint(a.Err, fmt.Sprintf("warning: the baselines were recorded on Kubernetes %s, and this gate runs on %s; "+
-				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded, p.Cells[0].Versions[scenario.Kubernetes]))
-			return
-		}
-	}
-}
-
 // isOf reports whether r recorded what c would run. If c uses the default Kubernetes version, any
 // version matches, because recordings outlive a change of the default.
-func isOf(r compare.Run, c plan.Cell) bool {
+func MatchesCell(r compare.Run, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false
 	}
@@ -106,4 +94,22 @@ func isOf(r compare.Run, c plan.Cell) bool {
 		}
 	}
 	return true
+}
+
+// recordedReleases are those of a component that there are recordings of.
+func RecordedReleases(ctx context.Context, dir, component string) ([]string, error) {
+	_, headers, err := source{path: dir}.find(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out []string
+	for _, h := range headers {
+		for _, v := range (choice{key: component}).of(h) {
+			if semver.IsValid(v) && !slices.Contains(out, v) {
+				out = append(out, v)
+			}
+		}
+	}
+	slices.SortFunc(out, semver.Compare)
+	return out, nil
 }

@@ -1,4 +1,4 @@
-package cli
+package search
 
 import (
 	"context"
@@ -28,10 +28,10 @@ type quarry struct {
 	all, usual map[string]float64
 	limited    string
 	// name is that of the user's object, "" if there is none.
-	name func(*sought) string
+	name func(*Search) string
 	// read says whether the model has read a release.
 	read func(version string) bool
-	find func(context.Context, *sought) found
+	find func(context.Context, *Search) Result
 }
 
 func (q quarry) names() []string { return slices.Sorted(maps.Keys(q.all)) }
@@ -58,7 +58,7 @@ func rolloutQuarry() quarry {
 		all: rolloutsearch.Usual(), usual: rolloutsearch.Usual(), limited: runner.Overload, find: findInRollout}
 	q.all[runner.Missing] = runner.MissingLimit
 	q.read = readBy(rollouts.RulesFor)
-	q.name = func(s *sought) string {
+	q.name = func(s *Search) string {
 		if subject := s.params.(*rollout.Params).Subject; subject != nil {
 			return fmt.Sprintf("%s of %s", subject.Name, subject.Place)
 		}
@@ -67,19 +67,19 @@ func rolloutQuarry() quarry {
 	return q
 }
 
-func findInRollout(ctx context.Context, s *sought) found {
+func findInRollout(ctx context.Context, s *Search) Result {
 	on := func(version string, params any) *rolloutsearch.Rollout {
 		return &rolloutsearch.Rollout{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
 	}
 	var answer rolloutsearch.Answer
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
-		answer = r.Search(ctx, s.moves)
+		answer = r.Search(ctx, s.MaxMoves)
 	} else {
-		answer = r.Compare(ctx, rulesOf(s.latest()), s.moves)
+		answer = r.Compare(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
-	out := found{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []wrong{}}
+	out := Result{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []Fault{}}
 	for _, f := range answer.Faults {
-		w := wrong{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
+		w := Fault{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
 		// What only ends otherwise cannot be asked of one release.
 		if slices.ContainsFunc(f.Wrong, func(one rolloutsearch.Wrong) bool { return one.What != rolloutsearch.Otherwise }) {
 			w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
@@ -103,30 +103,30 @@ func rulesOf(version string) rollouts.Rules {
 	return rules
 }
 
-func (w *wrong) add(what, says string, basis ...rollouts.Basis) {
+func (w *Fault) add(what, says string, basis ...rollouts.Basis) {
 	w.What, w.Says, w.Basis = add(w.What, what), add(w.Says, says), add(w.Basis, texts(basis...)...)
 }
 
 func workloadQuarry(of scenario.Scenario) quarry {
 	return quarry{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", read: readBy(statefulset.RulesFor),
-		all: scripted.Usual(), usual: scripted.Usual(), limited: workload.Short, name: (*sought).manifest, find: findInWorkload}
+		all: scripted.Usual(), usual: scripted.Usual(), limited: workload.Short, name: (*Search).manifest, find: findInWorkload}
 }
 
-func findInWorkload(ctx context.Context, s *sought) found {
+func findInWorkload(ctx context.Context, s *Search) Result {
 	search := scripted.Search{Params: s.params, Limits: s.limits}
 	for _, v := range s.versions {
 		search.Releases = append(search.Releases, scenario.ModelVersion(v))
 	}
-	result := search.Run(ctx, s.moves)
-	out := found{Moves: result.Moves, States: result.States, Complete: result.Whole, Faults: []wrong{}}
+	result := search.Run(ctx, s.MaxMoves)
+	out := Result{Moves: result.Moves, States: result.States, Complete: result.Whole, Faults: []Fault{}}
 	if key, err := scenario.Ask(s.scenario, scenario.Input{Params: s.params, Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
 	for _, f := range result.Found {
 		what := f.What.What
-		i := slices.IndexFunc(out.Faults, func(w wrong) bool { return slices.Equal(w.Script, f.Moves) })
+		i := slices.IndexFunc(out.Faults, func(w Fault) bool { return slices.Equal(w.Script, f.Moves) })
 		if i < 0 {
-			w := wrong{Script: f.Moves, moves: len(f.Moves)}
+			w := Fault{Script: f.Moves, moves: len(f.Moves)}
 			w.with = func(params any) bool {
 				return scripted.Search{Params: params, Releases: search.Releases, Limits: s.limits}.Has(what, f.Moves)
 			}

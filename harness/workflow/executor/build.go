@@ -1,0 +1,57 @@
+package executor
+
+import (
+	"context"
+	"errors"
+
+	"reckon.dev/reckon/harness/infra/cluster/kind"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/suite"
+)
+
+// buildAndRun gets what a cell needs when it is run.
+func BuildAndRun(e *engine.Engine) suite.RunFunc {
+	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+		parts, err := e.Build(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		return e.Run(ctx, c, parts, repetition)
+	}
+}
+
+// buildAll builds what every cell needs before anything starts, so that a
+// version that cannot be had costs no cluster.
+func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Parts) error {
+	if err := prepareAll(ctx, e, cells); err != nil {
+		return err
+	}
+	for _, c := range cells {
+		parts, err := e.Build(ctx, c)
+		if err != nil {
+			return err
+		}
+		into[c.Name] = parts
+	}
+	return nil
+}
+
+// prepareAll looks for the images of nodes, once each. An environment that fails
+// otherwise makes runs invalid, which their verdicts say.
+func prepareAll(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {
+	type image struct{ provider, kubernetes, want string }
+	seen := map[image]bool{}
+	for _, c := range cells {
+		of := image{c.Provider, c.Versions[scenario.Kubernetes], c.NodeImage}
+		if seen[of] {
+			continue
+		}
+		seen[of] = true
+		if err := e.Prepare(ctx, c); errors.Is(err, kind.ErrNoImage) || err != nil && ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/job"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// workOff runs a shard, and once more what was invalid.
+func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel int, newEngine func(results string) (*engine.Engine, error)) error {
+	results, err := os.MkdirTemp("", "results")
+	if err != nil {
+		return &exit.Error{Code: exit.Invalid, Err: err}
+	}
+	defer os.RemoveAll(results)
+	frames := &job.Writer{Log: log}
+	for _, last := range []bool{false, true} {
+		e, err := newEngine(results)
+		if err != nil {
+			return exit.UsageError(err)
+		}
+		if left, err = (&shift{Engine: e, frames: frames, last: last}).runAll(ctx, left, parallel); err != nil {
+			return err
+		}
+	}
+	return frames.Write(job.Frame{Last: true})
+}
+
+// A shift is one go at the runs of a shard.
+type shift struct {
+	*engine.Engine
+	frames *job.Writer
+	// last: invalid runs are handed out too.
+	last bool
+}
+
+// errAgain is of a run that the next shift tries.
+var errAgain = errors.New("to be run again")
+
+func (s *shift) runAll(ctx context.Context, left []campaign.Left, parallel int) (again []campaign.Left, err error) {
+	runs := suiteOf(left, parallel, s.run)
+	for _, c := range runs.Plan.Cells {
+		for _, r := range engine.Requests(c) {
+			if !s.Builder.Cached(r) {
+				return nil, exit.UsageError(fmt.Errorf("it lacks %s", strings.TrimSpace(r.Component+" "+r.Version)))
+			}
+		}
+	}
+	s.Expect(runs.Plan.Cells)
+	results, err := runs.All(ctx)
+	if err = errors.Join(err, s.Close(context.WithoutCancel(ctx)), ctx.Err()); err != nil {
+		return nil, &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
+	}
+	for _, r := range results {
+		if errors.Is(r.Err, errAgain) {
+			again = append(again, campaign.Left{Cell: r.Cell, Repetition: r.Repetition})
+		}
+	}
+	return again, nil
+}
+
+func (s *shift) run(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
+	frame := job.Frame{Cell: c.Name, Repetition: repetition}
+	if err := s.frames.Write(frame); err != nil {
+		return nil, err
+	}
+	out, err := BuildAndRun(s.Engine)(ctx, c, repetition)
+	if out != nil {
+		defer os.RemoveAll(string(out.Dir))
+	}
+	if evicted := errors.Is(ctx.Err(), context.Canceled); evicted || !s.last && (err != nil || out.Run.Verdict.Outcome == judge.Invalid) {
+		return nil, errAgain
+	}
+	if err == nil {
+		frame.Recording, err = os.ReadFile(out.Dir.File(engine.RecordingFile))
+	}
+	if err != nil {
+		frame.Error = err.Error()
+	}
+	return nil, s.frames.Write(frame)
+}

@@ -1,0 +1,35 @@
+package lookup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios"
+)
+
+func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
+	return exit.Interruptible(ctx, func() (*plan.Plan, error) {
+		d, err := drills.Find(arg)
+		if err != nil {
+			return nil, exit.UsageError(err)
+		}
+		p, err := plan.New(d, o)
+		return p, exit.UsageError(orScenario(arg, o, err))
+	})
+}
+
+// orScenario says of a drill that cannot run so that the scenario of its name can:
+// mostly it was that which was meant.
+func orScenario(arg string, o plan.Overrides, err error) error {
+	if err == nil || !slices.Contains(drills.Shipped(), arg) || !slices.Contains(scenarios.Names(), arg) {
+		return err
+	}
+	if _, alone := plan.New(drills.ForScenario(arg), o); alone != nil {
+		return err
+	}
+	return fmt.Errorf("%w; this is the drill %s, and the scenario of that name can run so: %s%s", err, arg, drills.ScenarioPrefix, arg)
+}

@@ -1,0 +1,30 @@
+package lookup
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+func TestRecordingsAreNotBlamedForAnInterrupt(t *testing.T) {
+	t.Parallel()
+	ended, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	reading, _ := errors.AsType[*exit.Error](eachOf(ended, 1, func(int) error { return nil }))
+	for name, c := range map[string]struct {
+		ctx  context.Context
+		err  *exit.Error
+		want int
+	}{
+		"while they are read":   {ended, reading, exit.Aborted},
+		"nobody interrupted":    {t.Context(), reading, exit.Invalid},
+		"one is broken as well": {ended, &exit.Error{Code: exit.Invalid, Err: errors.New("cut")}, exit.Invalid},
+		"something is left":     {ended, &exit.Error{Code: exit.Cleanup, Err: context.Canceled}, exit.Cleanup},
+	} {
+		if got := c.err.OrInterrupted(c.ctx).Code; got != c.want {
+			t.Errorf("%s: code %d, want %d", name, got, c.want)
+		}
+	}
+}

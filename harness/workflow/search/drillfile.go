@@ -1,0 +1,137 @@
+package search
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/atomicfile"
+	"reckon.dev/reckon/harness/util/bounded"
+)
+
+// checkFile refuses a drill file that cannot be written, or not be played.
+func (f *Options) CheckDrillFile() error {
+	if f.DrillFile == "" {
+		return nil
+	}
+	if path, _, _ := strings.Cut(f.manifest(), "#"); path == manifest.Stdin {
+		return errors.New("--drill: a drill names its manifest by a file, and standard input is none: save it first")
+	}
+	if _, err := os.Stat(filepath.Dir(f.DrillFile)); err != nil {
+		return fmt.Errorf("--drill %s: %w", f.DrillFile, err)
+	}
+	info, err := os.Stat(f.DrillFile)
+	if err != nil {
+		return nil
+	}
+	if info.Mode().IsRegular() {
+		if text, err := bounded.ReadFile(f.DrillFile, 16*bounded.MiB); err == nil && (len(text) == 0 || bytes.Contains(text, []byte(foundSummary))) {
+			return nil
+		}
+	}
+	return fmt.Errorf("--drill %s is there, and no search wrote it: name another file", f.DrillFile)
+}
+
+// foundSummary tells the drill files that a search may replace.
+const foundSummary = "what reckon search found"
+
+// write writes the drill file that is asked for. Where nothing was found, that of an earlier search goes.
+func (s *Search) WriteDrill(all []Fault) error {
+	if s.DrillFile == "" {
+		return nil
+	}
+	if len(all) == 0 {
+		if err := os.Remove(s.DrillFile); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	text, err := s.drill(all, filepath.Dir(s.DrillFile))
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(s.DrillFile, text)
+}
+
+// drill is a drill file that plays scripts, as it stands in a directory.
+func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
+	type spec struct {
+		Scenarios []drills.Scenario `json:"scenarios"`
+	}
+	file := struct {
+		APIVersion string          `json:"apiVersion"`
+		Kind       string          `json:"kind"`
+		Metadata   drills.Metadata `json:"metadata"`
+		Spec       spec            `json:"spec"`
+	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: foundSummary}, spec{[]drills.Scenario{}}}
+	for i, w := range all {
+		params, err := s.parameters(w.Script, dir)
+		if err != nil {
+			return nil, err
+		}
+		var versions []any
+		for _, version := range s.versions {
+			versions = append(versions, version)
+		}
+		file.Spec.Scenarios = append(file.Spec.Scenarios, drills.Scenario{
+			Name: s.scenario.Name(), Label: labelOf(i, w), Params: params,
+			Matrix: map[string][]any{s.component: versions},
+		})
+	}
+	raw, err := json.Marshal(file)
+	if err != nil {
+		return nil, err
+	}
+	return yaml.JSONToYAML(raw)
+}
+
+// labelOf tells cells apart.
+func labelOf(i int, w Fault) string { return fmt.Sprintf("%d %s", i+1, strings.Join(w.What, " ")) }
+
+// parameters are those that a drill in a directory gives, with a script.
+func (s *Search) parameters(script []string, dir string) (map[string]any, error) {
+	raw, err := json.Marshal(s.params)
+	if err != nil {
+		return nil, err
+	}
+	var all map[string]any
+	if err := json.Unmarshal(raw, &all); err != nil {
+		return nil, err
+	}
+	out := map[string]any{"script": script}
+	if file, _ := all[s.scenario.Name()].(string); file != "" {
+		if file, err = from(dir, file); err != nil {
+			return nil, err
+		}
+		out[s.scenario.Name()] = file
+	}
+	for _, set := range s.Set {
+		name, _, _ := strings.Cut(set, "=")
+		out[name] = all[name]
+	}
+	return out, nil
+}
+
+// from is a file as it is named from a directory.
+func from(dir, file string) (string, error) {
+	if filepath.IsAbs(file) {
+		return file, nil
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	if file, err = filepath.Abs(file); err != nil {
+		return "", err
+	}
+	return filepath.Rel(dir, file)
+}

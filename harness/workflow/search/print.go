@@ -1,0 +1,118 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"reckon.dev/reckon/harness/report"
+)
+
+// Print writes the result as text.
+func (s *Search) Print(page *report.Page, out Result) error {
+	page.Text("", s.about())
+	for _, note := range out.Notes {
+		page.Text("note: ", note)
+	}
+	for i, w := range out.Faults {
+		page.Text("", "")
+		s.printFault(page, i+1, w)
+	}
+	page.Text("", "")
+	page.Text("", out.ending())
+	return page.Err()
+}
+
+// about says what was looked at.
+func (s *Search) about() string {
+	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.Set...), ", ")
+	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
+}
+
+func (s *Search) printFault(page *report.Page, n int, w Fault) {
+	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.What, ", ")), counted(w.moves, "move"), strings.Join(w.Script, ", ")))
+	for _, text := range w.Says {
+		page.Text("   ", text)
+	}
+	for _, text := range w.Basis {
+		page.Text("   decided by ", text)
+	}
+	page.Text("   ", w.lines())
+	if len(w.Safe) > 0 {
+		page.Text("   not with ", strings.Join(w.Safe, ", or "))
+	}
+	for _, run := range w.Played {
+		page.Text("   played on ", run.String())
+	}
+	page.Text("   ", s.command(w.Script))
+}
+
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// lines says which releases have it.
+func (w Fault) lines() string {
+	if w.Not == "" {
+		first, _, _ := strings.Cut(w.On[0], "-")
+		return "on every release that the model knows, v" + first + " to v" + w.On[len(w.On)-1]
+	}
+	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.On, ", v"), w.Not)
+	if len(w.Because) > 0 {
+		out += ", because of " + strings.Join(w.Because, "; ")
+	}
+	return out
+}
+
+// command plays a script on the real controller.
+func (s *Search) command(script []string) string {
+	words := []string{"reckon run scenario:" + s.scenario.Name()}
+	if s.manifest() != "" {
+		words = append(words, "--"+s.scenario.Name(), ShellQuote(s.manifest()))
+	}
+	for _, set := range s.Set {
+		words = append(words, "--set", ShellQuote(set))
+	}
+	words = append(words, "--set", ShellQuote("script=["+strings.Join(script, ", ")+"]"))
+	return strings.Join(append(words, "--version", ShellQuote(s.component+"="+s.latest())), " ")
+}
+
+// quoted is a word as a shell takes it.
+func ShellQuote(word string) string {
+	if !strings.ContainsAny(word, " \t\n\"'\\$`&|;<>()[]{}*?!#~") {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// ending says how far the search went, and what it did not find.
+func (f Result) ending() string {
+	var out []string
+	if f.More > 0 {
+		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.More))
+	}
+	all := "all scripts of up to " + counted(f.Moves, "move")
+	if f.Complete {
+		all = "all scripts, however long"
+	}
+	if len(f.Unread) > 0 {
+		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.", strings.Join(f.Unread, " and ")))
+	}
+	if f.Crowded {
+		out = append(out, "More moves would take too much memory.")
+	}
+	if f.Interrupted {
+		out = append(out, "Interrupted.")
+	}
+	if len(f.None) > 0 && f.Moves > 0 {
+		none := "None"
+		if len(f.Versions) > 1 {
+			none = "None that is new in " + f.Versions[1]
+		}
+		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.None, ", ")))
+	}
+	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.States)), " ")
+}

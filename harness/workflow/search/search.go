@@ -1,0 +1,101 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+// Options specify what to search for.
+type Options struct {
+	plan.Overrides
+	// Guards are the problems to look for, as NAME or NAME=LIMIT. Empty means the default ones.
+	Guards []string
+	// MaxMoves limits the length of a script. MaxFaults limits the faults reported; 0 means all.
+	MaxMoves, MaxFaults int
+	// From and To are two releases to compare. Both are empty in a search of one release.
+	From, To string
+	// DrillFile is where WriteDrill saves the scripts; empty means nowhere.
+	DrillFile string
+}
+
+// RolloutGuards returns the names that Options.Guards accepts for a Rollout.
+func RolloutGuards() []string { return rolloutQuarry().names() }
+
+// WorkloadGuards returns the names that Options.Guards accepts for a Deployment or a StatefulSet.
+func WorkloadGuards() []string { return workloadQuarry(nil).names() }
+
+// limits are those of what is looked for.
+func (f *Options) limits(q quarry) (map[string]float64, error) {
+	if len(f.Guards) == 0 {
+		return q.usual, nil
+	}
+	out := map[string]float64{}
+	for _, guard := range f.Guards {
+		name, text, given := strings.Cut(guard, "=")
+		limit, known := q.all[name]
+		if !known {
+			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.Hint(name, q.names()), strings.Join(q.names(), ", "))
+		}
+		if given {
+			var err error
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) || slices.Contains([]string{rolloutsearch.Stuck, rolloutsearch.Opposite, workload.Gap}, name) {
+				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.limited)
+			}
+		}
+		out[name] = limit
+	}
+	return out, nil
+}
+
+// sought is a search with what it is about.
+type Search struct {
+	*Options
+	quarry
+	cell plan.Cell
+	// params are those of the scenario, whose script is what is looked for.
+	params any
+	limits map[string]float64
+	// versions are the one that scripts are played on, or the old and the new one.
+	versions []string
+}
+
+func (s *Search) latest() string { return s.versions[len(s.versions)-1] }
+
+func (f *Options) manifest() string { return cmp.Or(f.Rollout, f.Deployment, f.StatefulSet) }
+
+// seek reads what the search is about, as a run of the scenario would.
+func New(ctx context.Context, f *Options) (*Search, error) {
+	q := quarryOf(f.Overrides)
+	limits, err := f.limits(q)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	o := f.Overrides
+	o.Set = append(slices.Clone(o.Set), "script=["+rollout.Update+"]")
+	versions := []string{f.From, f.To}
+	if f.From != "" {
+		o.Versions = []string{q.component + "=" + f.To}
+	}
+	p, err := lookup.Plan(ctx, drills.ScenarioPrefix+q.scenario.Name(), o)
+	if err != nil {
+		return nil, err
+	}
+	if f.From == "" {
+		versions = []string{p.Cells[0].Versions[q.component]}
+	}
+	_, params, err := p.Cells[0].Load()
+	return &Search{Options: f, quarry: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, exit.UsageError(err)
+}

@@ -1,0 +1,119 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/suite"
+)
+
+// A Gate specifies the comparison of two versions of a component.
+type Gate struct {
+	plan.Overrides
+	// From is the old version of Component, and To is the new one.
+	Component, From, To string
+	// Drill runs on both versions. Empty means the component's default drill.
+	Drill string
+	// Fleet is the path of manifests that stay deployed while From is upgraded to To.
+	Fleet string
+	// Baselines is a directory of recordings to use instead of running the old version.
+	Baselines string
+	// Search is the number of scripts from a search to add as cells.
+	Search int
+}
+
+// Runs are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
+type Runs [3][]report.Run
+
+// DecideFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
+// exit codes that no verdict implies.
+type DecideFunc func(g *Gate, sides Runs, codes []int) error
+
+// Run runs the gate's plans as a new campaign and calls decide.
+func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide DecideFunc) error {
+	joined, _ := p.Join(f)
+	of := &campaign.Gate{Component: f.Component, From: f.From, To: f.To, Fleet: f.Fleet, Baselines: f.Baselines, Search: f.Search}
+	s := x.StartGate(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
+	return f.runSuite(ctx, x, p, s, decide)
+}
+
+// ResumeGate runs what remains of a gate's campaign and calls decide with all of its runs.
+func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide DecideFunc) error {
+	var g *Gate
+	var p GatePlan
+	s, err := x.ResumeGate(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
+		g = &Gate{
+			Overrides: c.ResumeOverrides(), Drill: c.Drill, Component: c.Gate.Component, From: c.Gate.From, To: c.Gate.To,
+			Fleet: c.Gate.Fleet, Baselines: c.Gate.Baselines, Search: c.Gate.Search,
+		}
+		if p, err = g.Plan(ctx); err != nil {
+			return nil, err
+		}
+		joined, _ = p.Join(g)
+		return joined, nil
+	})
+	if err != nil {
+		return err
+	}
+	return g.runSuite(ctx, x, p, s, decide)
+}
+
+// runSuite loads the baselines, runs s, and groups the runs for decide.
+func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, decide DecideFunc) error {
+	var sides Runs
+	if f.Baselines != "" {
+		var err error
+		if sides[0], err = lookup.Baselines(ctx, "--baselines", f.Baselines, f.Component, f.From, p.old); err != nil {
+			return err
+		}
+		warnOfOtherKubernetes(x.Err, sides[0], p.old)
+	}
+	return x.RunGate(ctx, s, func(all []suite.Result, codes []int) error {
+		joined, of := p.Join(f)
+		for _, r := range all {
+			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]
+			runs, _ := executor.JudgedRuns([]suite.Result{r})
+			sides[side] = append(sides[side], runs...)
+		}
+		return decide(f, sides, codes)
+	})
+}
+
+// warnOfOtherKubernetes warns if baselines come from a Kubernetes version that p does not use,
+// because a difference could then be caused by Kubernetes.
+func warnOfOtherKubernetes(stderr io.Writer, runs []report.Run, p *plan.Plan) {
+	for _, r := range runs {
+		recorded := lookup.KubernetesVersion(r.Header)
+		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
+			progress.PrintError(stderr, fmt.Sprintf("warning: the baselines were recorded on Kubernetes %s, and this gate runs on %s; "+
+				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded, p.Cells[0].Versions[scenario.Kubernetes]))
+			return
+		}
+	}
+}
+
+// fromRecordings are the runs of both versions, and of the change between them, all of
+// which must have been recorded.
+func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides Runs, err error) {
+	for i, side := range []struct {
+		version string
+		of      *plan.Plan
+	}{{f.From, p.old}, {f.To, p.new}, {f.From, p.swaps}} {
+		if len(side.of.Cells) == 0 {
+			continue
+		}
+		if sides[i], err = lookup.Baselines(ctx, "--recorded", dir, f.Component, side.version, side.of); err != nil {
+			return sides, err
+		}
+	}
+	return sides, nil
+}

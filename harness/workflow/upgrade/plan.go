@@ -1,0 +1,179 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/search"
+)
+
+// gatePlan is what a gate runs, and what is compared with what.
+type GatePlan struct {
+	old, new, swaps *plan.Plan
+}
+
+// joined is one plan of what is run, and which of the three each cell comes from.
+func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
+	if f.Baselines != "" { // the old version's runs are there
+		p.old = &plan.Plan{Drill: p.old.Drill}
+	}
+	all, from := plan.Join(p.old, p.new, p.swaps)
+	// The change itself takes longest: begun last, it would run alone at the end.
+	if i := slices.Index(from, 2); i > 0 {
+		all.Cells, from = first(all.Cells, i), first(from, i)
+	}
+	return all, from
+}
+
+func first[T any](all []T, i int) []T {
+	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+}
+
+// plan makes the plans of both versions, and that of the change between them.
+func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
+	return exit.Interruptible(ctx, func() (GatePlan, error) {
+		p, err := f.makePlan()
+		if err == nil && f.Search != 0 {
+			err = f.addFound(ctx, p)
+		}
+		return p, exit.UsageError(err)
+	})
+}
+
+func (f *Gate) makePlan() (GatePlan, error) {
+	name := f.Drill
+	if name == "" {
+		name = defaultGate(f.Component)
+	}
+	if name == "" {
+		return GatePlan{}, fmt.Errorf("--drill is missing: no drill is the default for %s", f.Component)
+	}
+	d, err := drills.Find(name)
+	if err != nil {
+		return GatePlan{}, err
+	}
+	var out GatePlan
+	if out.old, err = versioned(d, f.Overrides, f.Component, f.From); err != nil {
+		return out, err
+	}
+	if out.new, err = versioned(d, f.Overrides, f.Component, f.To); err != nil {
+		return out, err
+	}
+	out.swaps, err = f.swapPlan(d)
+	return out, err
+}
+
+// defaultGate is the drill that shows what a release of a component changed.
+func defaultGate(component string) string {
+	switch component {
+	case scenario.ArgoRollouts:
+		return "rollouts-upgrade"
+	case scenario.Kubernetes:
+		return "deployments"
+	}
+	return ""
+}
+
+// versioned plans a drill with a version of a component, and leaves out the cells in
+// which that takes no part.
+func versioned(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
+	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
+	p, err := plan.New(d, o)
+	if err != nil {
+		return nil, err
+	}
+	p.Cells = slices.DeleteFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[component] == "" })
+	if len(p.Cells) == 0 {
+		return nil, fmt.Errorf("%s takes part in no cell of the drill %s", component, d.Metadata.Name)
+	}
+	return p, nil
+}
+
+// replacing are the scenarios in which the new version of a component takes the place of
+// the old one under a fleet that lies still. Their parameters are the versions and the fleet.
+var replacing = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
+
+// swapPlan plans the change from the old version to the new one, for components whose
+// fleets there is a scenario for. These cells have no pair: they hold both versions.
+func (f *Gate) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
+	name, way := replacing[f.Component], onTheWay(f.From, f.To)
+	// Without a fleet nobody has asked for releases on the way, nor for a way back.
+	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !later(f.To, f.From))
+	if name == "" || far && f.Fleet == "" {
+		if f.Fleet != "" {
+			return nil, fmt.Errorf("--fleet: there is no scenario in which %s is replaced under a fleet", f.Component)
+		}
+		return &plan.Plan{}, nil
+	}
+	d := drills.ForScenario(name)
+	o := plan.Overrides{
+		Set:      []string{"from=" + f.From, "to=" + f.To},
+		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage, Repeat: f.Repeat, Parallel: f.Parallel,
+		DefaultKubernetes: f.DefaultKubernetes,
+	}
+	if f.Component == scenario.Kubernetes {
+		o.Set = append(o.Set, "through=["+strings.Join(way, ", ")+"]")
+	} else {
+		d.Spec.Cluster.Kubernetes = beside.Spec.Cluster.Kubernetes
+	}
+	if f.Fleet != "" {
+		o.Set = append(o.Set, "fleet="+f.Fleet)
+	}
+	p, err := plan.New(d, o)
+	if err != nil && f.Fleet != "" { // nobody typed --set
+		err = errors.New(strings.Replace(err.Error(), "--set fleet=", "--fleet ", 1))
+	}
+	return p, err
+}
+
+func later(version, than string) bool {
+	return semver.Compare(scenario.ModelVersion(version), scenario.ModelVersion(than)) > 0
+}
+
+// onTheWay are releases of Kubernetes of the minor versions in between, the last known ones:
+// a control plane takes one minor version at a time.
+func onTheWay(from, to string) []string {
+	newest := map[string]string{}
+	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
+		minor := semver.MajorMinor(v)
+		between := later(minor, semver.MajorMinor(scenario.ModelVersion(from))) && later(semver.MajorMinor(scenario.ModelVersion(to)), minor)
+		if between && (newest[minor] == "" || later(v, newest[minor])) {
+			newest[minor] = v
+		}
+	}
+	return slices.SortedFunc(maps.Values(newest), semver.Compare)
+}
+
+// gateMoves is how long the scripts are that a gate searches: a second or two.
+const gateMoves = 4
+
+// addFound gives both versions of a gate the cells that no drill can have: scripts that end otherwise.
+func (f *Gate) addFound(ctx context.Context, p GatePlan) error {
+	if f.Component != scenario.ArgoRollouts || f.Search < 0 {
+		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
+	}
+	o := plan.Overrides{Rollout: f.Rollout, Kubernetes: f.Kubernetes, Repeat: f.Repeat}
+	s, err := search.New(ctx, &search.Options{Overrides: o, From: f.From, To: f.To, MaxMoves: gateMoves, MaxFaults: f.Search})
+	if err != nil {
+		return err
+	}
+	found, err := s.Plan(s.Run(ctx).Faults)
+	if err != nil {
+		return err
+	}
+	for pair := range slices.Chunk(found.Cells, 2) {
+		p.old.Cells, p.new.Cells = append(p.old.Cells, pair[0]), append(p.new.Cells, pair[1])
+	}
+	return nil
+}
