@@ -1,6 +1,5 @@
-// Package campaign is about the runs of one command as a whole: what was set out to
-// be done, what of it is done, what is left after an interruption, and how long that
-// will take.
+// Package campaign tracks all runs of one command. It stores the plan, finds finished and pending
+// runs so that a campaign can be resumed, merges shards and estimates the remaining time.
 package campaign
 
 import (
@@ -24,71 +23,71 @@ import (
 // Format names the schema of campaign.json.
 const Format = "reckon/campaign/v1"
 
-// Latest stands for the campaign that began last.
+// Latest is an alias for the most recently started campaign.
 const Latest = "latest"
 
 // Files of a campaign's directory, which is below results/campaigns.
 const (
 	campaignsDir = "campaigns"
 	manifestFile = "campaign.json"
-	// PageFile is the page of all runs.
+	// PageFile is the HTML report of all runs.
 	PageFile = "index.html"
 	lockFile = "lock"
 )
 
-// Manifest is what a campaign set out to do. It is written once, before anything
-// is built; what became of it is in the directories of its runs.
+// Manifest is a campaign's plan, stored in campaign.json. It is written once, before anything is
+// built. Results are in the run directories.
 type Manifest struct {
 	Format string `json:"format"`
 	ID     string `json:"id"`
-	// Began is when it was begun, Reckon the version of reckon that did.
+	// Began is the start time, and Reckon is the version of Reckon that started the campaign.
 	Began  time.Time `json:"began"`
 	Reckon string    `json:"reckon"`
-	// Drill and Overrides are what the plan was made of, so that it can be made again.
+	// Drill and Overrides are the inputs from which the plan can be recomputed.
 	Drill     string         `json:"drill"`
 	Overrides plan.Overrides `json:"overrides"`
-	// Gate is what else the plan of a gate was made of, nil for that of a drill.
+	// Gate holds the additional inputs of `reckon gate`. It is nil for a drill.
 	Gate *Gate `json:"gate,omitempty"`
-	// Pods is set where they run the cells.
+	// Pods is set if the cells run in a Kubernetes Job.
 	Pods *Pods `json:"pods,omitempty"`
-	// Part is set for a shard.
+	// ShardInfo is set if the campaign is a shard.
 	Part     *Part  `json:"part,omitempty"`
 	PlanHash string `json:"planHash"`
-	// Plan is all of it, and Chosen the names of the cells that filters left.
+	// Plan is the full plan, and Chosen names the cells that the filters selected.
 	Plan   *plan.Plan `json:"plan"`
 	Chosen []string   `json:"chosen"`
-	// Keys are what models predicted of the chosen cells, by name.
+	// Predictions holds the prediction for each chosen cell, by cell name.
 	Keys map[string]Key `json:"keys"`
 }
 
-// Gate is two versions of a component between which somebody decides.
+// GateSpec describes the upgrade that a gate evaluates: one component, from one version to another.
 type Gate struct {
 	Component string `json:"component"`
 	From      string `json:"from"`
 	To        string `json:"to"`
 	Fleet     string `json:"fleet,omitempty"`
-	// Baselines has the runs of From, where they are not part of the campaign.
+	// Baselines locates existing runs of From, if the campaign does not run that version itself.
 	Baselines string `json:"baselines,omitempty"`
-	// Search is how many scripts of a search are cells too.
+	// Search is the number of search scripts that are added as cells.
 	Search int `json:"search,omitempty"`
 }
 
-// Pods are those of a Job on a cluster of somebody's.
+// JobSpec describes the Kubernetes Job that runs a campaign on the user's cluster.
 type Pods struct {
 	Context   string `json:"context"`
 	Namespace string `json:"namespace"`
 	Image     string `json:"image"`
 	Shards    int    `json:"shards"`
-	// MilliCPU is what a pod gets for each run at a time, in thousandths of a core.
+	// MilliCPU is a pod's CPU for each concurrent run, in millicores.
 	MilliCPU int64 `json:"milliCPU"`
 	// Arch is the architecture of the nodes that can run the image. Empty means any.
 	Arch string `json:"arch,omitempty"`
 }
 
-// Dir is the campaign's directory.
+// Dir returns the campaign's directory.
 func (m *Manifest) Dir(results string) string { return filepath.Join(results, campaignsDir, m.ID) }
 
-// Cells are those that were chosen.
+// Cells returns the chosen cells.
 func (m *Manifest) Cells() []plan.Cell {
 	var out []plan.Cell
 	for _, c := range m.Plan.Cells {
@@ -99,7 +98,7 @@ func (m *Manifest) Cells() []plan.Cell {
 	return out
 }
 
-// All are the runs of the chosen cells, as none of them has begun.
+// AllRuns returns every repetition of the chosen cells, whether finished or not.
 func (m *Manifest) All() []Left {
 	var out []Left
 	for _, c := range m.Cells() {
@@ -110,17 +109,17 @@ func (m *Manifest) All() []Left {
 	return out
 }
 
-// Runs is how many runs there are.
+// RunCount returns the total number of runs.
 func (m *Manifest) Runs() int { return len(m.All()) }
 
-// Campaign is one that this process holds: no other can run a part of it.
+// Campaign is a campaign that this process has locked, so that no other process can run it.
 type Campaign struct {
 	Manifest
 	hold *hold
 }
 
-// Begin writes a new campaign below results, named by the time and the drill, and
-// takes hold of it.
+// Begin creates and locks a new campaign below results. Its ID is made of the time and the drill's
+// name.
 func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
 	if err := m.choose(cells); err != nil {
 		return nil, err
@@ -167,7 +166,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	return &Campaign{*m, h}, nil
 }
 
-// makeDir makes a directory that was not there.
+// makeDir creates a new campaign directory, adding a numeric suffix if the name exists.
 func makeDir(results, name string) (string, error) {
 	parent := filepath.Join(results, campaignsDir)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
@@ -184,13 +183,13 @@ func makeDir(results, name string) (string, error) {
 	}
 }
 
-// Resume takes hold of a campaign: by its id, as Latest, or by its drill, of which it
-// is the one that began last. A *HeldError says that another process has it.
+// Resume locks an existing campaign. name is an ID, Latest, or a drill name, which selects that
+// drill's newest campaign. It returns a *LockedError if another process holds the lock.
 func Resume(results, name string) (*Campaign, error) {
 	return resume(results, name, func(m *Manifest) bool { return m.Gate == nil })
 }
 
-// ResumeGate is Resume for the campaigns of gates.
+// ResumeGate is like Resume for campaigns of `reckon gate`.
 func ResumeGate(results, name string) (*Campaign, error) {
 	return resume(results, name, func(m *Manifest) bool { return m.Gate != nil })
 }
@@ -207,10 +206,11 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 	return &Campaign{*m, h}, nil
 }
 
-// Release lets others resume the campaign.
+// Release unlocks the campaign, so that another process can resume it.
 func (c *Campaign) Release() { c.hold.release() }
 
-// At is the campaign whose own directory a path is, with the directory of its results.
+// ReadDir reads the manifest in the campaign directory path and returns the enclosing results
+// directory. ok is false if there is no valid manifest.
 func At(path string) (m *Manifest, results string, ok bool) {
 	m, err := read(filepath.Join(path, manifestFile))
 	if err != nil {
@@ -219,7 +219,7 @@ func At(path string) (m *Manifest, results string, ok bool) {
 	return m, filepath.Dir(filepath.Dir(filepath.Clean(path))), true
 }
 
-// Find names a campaign as Resume does, and leaves it to others.
+// Find looks up a campaign like Resume, but does not lock it.
 func Find(results, name string) (*Manifest, error) {
 	return find(results, name, func(*Manifest) bool { return true })
 }
@@ -250,8 +250,7 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.Hint(name, names))
 }
 
-// List reads the manifests of all campaigns, the one that began first first. A
-// directory without a manifest is one whose campaign never began.
+// List reads the manifests of all campaigns, oldest first. It skips directories without a manifest.
 func List(results string) ([]*Manifest, error) {
 	entries, err := os.ReadDir(filepath.Join(results, campaignsDir))
 	if errors.Is(err, fs.ErrNotExist) {

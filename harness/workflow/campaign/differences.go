@@ -12,11 +12,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// DiffersError says that what a campaign began with is not what there is today. Its
-// runs and those of today would be no rows of one table.
+// MismatchError reports that a campaign's plan, predictions or binaries have changed since it
+// started, so new runs would not be comparable with the finished ones.
 type DiffersError struct {
 	ID string
-	// What differs, each in one line.
+	// Differences has one line per difference.
 	What []string
 }
 
@@ -41,13 +41,13 @@ func (m *Manifest) ResumeOverrides() plan.Overrides {
 	return o
 }
 
-// Check holds the plan that the campaign's drill gives today, and today's models,
-// against what the campaign began with. The error is a *DiffersError.
+// Check compares the current plan and predictions with those that the campaign started with. It
+// reports differences as a *MismatchError.
 func (m *Manifest) Check(today *plan.Plan) error {
 	out := plansDiffer(m.Plan.Cells, today.Cells)
 	for _, c := range m.Cells() {
 		if len(out) > 0 {
-			break // keys of other cells differ anyway
+			break // the first difference is enough
 		}
 		key, err := KeyOf(c)
 		if err != nil {
@@ -88,7 +88,7 @@ func plansDiffer(then, now []plan.Cell) []string {
 	return out
 }
 
-// cellsDiffer compares what is run and how it counts, not how long that is said to take.
+// cellsDiffer lists the differences between two cells, ignoring their estimated durations.
 func cellsDiffer(then, now plan.Cell) []string {
 	of := func(what string) string { return fmt.Sprintf("cell %s: %s", then.Name, what) }
 	out := changes(of(""), text(then.Versions), text(now.Versions))
@@ -97,7 +97,7 @@ func cellsDiffer(then, now plan.Cell) []string {
 	return append(out, changes(of(""), settings(then), settings(now))...)
 }
 
-// settings are what else a cell says.
+// settings returns a cell's remaining fields as text.
 func settings(c plan.Cell) map[string]string {
 	return map[string]string{
 		"scenario": c.Scenario, "provider": c.Provider, "nodes": fmt.Sprint(c.Nodes), "node image": c.NodeImage,
@@ -113,7 +113,7 @@ func text[V any](values map[string]V) map[string]string {
 	return out
 }
 
-// fieldsOf are the members of a JSON object, each as it is written there.
+// fieldsOf returns the fields of a JSON object as compact JSON text.
 func fieldsOf(raw json.RawMessage) map[string]string {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &members); err != nil {
@@ -126,7 +126,7 @@ func fieldsOf(raw json.RawMessage) map[string]string {
 	return out
 }
 
-// compact takes out the blanks that the manifest's indentation put in.
+// compact removes the whitespace that the manifest's indentation added.
 func compact(raw json.RawMessage) string {
 	var v any
 	if json.Unmarshal(raw, &v) != nil {
@@ -146,7 +146,7 @@ func keysDiffer(cell string, then, now Key) []string {
 	return append(out, changes(of+"the prediction of guard ", then.Guards, now.Guards)...)
 }
 
-// changes says of each name whose text differs what it was and what it is.
+// changes describes every key whose value differs between then and now.
 func changes(of string, then, now map[string]string) []string {
 	names := map[string]bool{}
 	for name := range then {
@@ -178,15 +178,14 @@ func quoted(s string) string {
 	return s
 }
 
-// Parts are what a run of a cell would use, as a recording's header says it.
+// CellComponents lists the components that a run of the cell would record in its header.
 type Parts struct {
 	Cell       plan.Cell
 	Components []recording.Component
 }
 
-// CheckBinaries holds what the next runs would use against what the done ones used:
-// the same version may have been built anew, or its directory edited. The error is a
-// *DiffersError.
+// CheckBinaries returns a *MismatchError if the next runs would use different binaries than the
+// finished ones. That happens if a version was rebuilt or its source directory was edited.
 func (m *Manifest) CheckBinaries(done []Run, next []Parts) error {
 	var out []string
 	for _, r := range done {
@@ -204,10 +203,11 @@ func (m *Manifest) CheckBinaries(done []Run, next []Parts) error {
 	return m.differ(slices.Compact(out))
 }
 
-// binariesDiffer compares what has a digest: what nodes bring along has none.
+// binariesDiffer compares the digests of two builds. Components from a node image have no digests
+// and are skipped.
 func binariesDiffer(then, now recording.Component) []string {
 	var out []string
-	if len(then.Digests) > 0 && len(now.Digests) > 0 && then.Version != now.Version { // a directory, whose version is its content
+	if len(then.Digests) > 0 && len(now.Digests) > 0 && then.Version != now.Version { // a directory's version is a content hash
 		return []string{fmt.Sprintf("%s was %s and is %s", then.Name, then.Version, now.Version)}
 	}
 	for _, name := range slices.Sorted(maps.Keys(then.Digests)) {
@@ -218,7 +218,7 @@ func binariesDiffer(then, now recording.Component) []string {
 	return out
 }
 
-// short is as much of a digest as tells two apart.
+// short truncates a digest for display.
 func short(digest string) string {
 	algorithm, sum, _ := strings.Cut(digest, ":")
 	return algorithm + ":" + sum[:min(len(sum), 12)]

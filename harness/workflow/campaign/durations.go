@@ -7,14 +7,14 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Durations are how long runs took, each as a multiple of what its plan expected: so
-// runs of one scenario with other parameters tell of each other.
+// DurationHistory stores how long runs took relative to their planned duration. The ratios carry
+// over to cells with other parameters.
 type Durations struct {
 	cells, scenarios map[string][]float64
 	all              []float64
 }
 
-// Add notes how long a run of a cell took, with its cluster where that is its own.
+// Add records the duration of a run, including starting a dedicated cluster.
 func (d *Durations) Add(c plan.Cell, took time.Duration) {
 	if c.ExpectedSec <= 0 {
 		return
@@ -29,18 +29,17 @@ func (d *Durations) Add(c plan.Cell, took time.Duration) {
 	d.all = append(d.all, ratio)
 }
 
-// keysOf are what runs of the same cell, and of the same scenario, have in common.
+// keysOf returns the map keys for a cell and for its scenario.
 func keysOf(c plan.Cell) (cell, scenario string) {
 	scenario = c.Provider + " " + c.Scenario
 	return scenario + " " + compact(c.Params), scenario
 }
 
-// Span is a duration that is not known: its median, and between what and what half of
-// such durations are.
+// DurationEstimate is an estimated duration: the lower quartile, median and upper quartile.
 type Span struct{ Low, Median, High time.Duration }
 
-// Of is how long a run of the cell takes, by the runs nearest to it of which there are
-// any: of the same cell, of its scenario, of any. Without any it is what the plan says.
+// Estimate predicts the duration of one run of the cell. It uses past runs of the same cell, or
+// else of the same scenario, or else all runs. Without history it returns the planned duration.
 func (d *Durations) Of(c plan.Cell) Span {
 	cell, scenario := keysOf(c)
 	ratios := []float64{1}
@@ -56,7 +55,7 @@ func (d *Durations) Of(c plan.Cell) Span {
 	return Span{at(0.25), at(0.5), at(0.75)}
 }
 
-// quantile of sorted values, between two of them by their distance.
+// quantile returns a quantile of sorted values, with linear interpolation.
 func quantile(sorted []float64, share float64) float64 {
 	at := share * float64(len(sorted)-1)
 	i := int(at)
@@ -66,13 +65,14 @@ func quantile(sorted []float64, share float64) float64 {
 	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
 }
 
-// Remaining is a run that is to come, or under way for so long.
+// UnfinishedRun is a run that is pending or has been running for Elapsed.
 type Remaining struct {
 	Cell  plan.Cell
 	Since time.Duration
 }
 
-// Left is how long runs take with so many at a time. The longest bounds it from below.
+// EstimateRemaining predicts how long the runs take at the given parallelism. The result is never
+// less than the longest run.
 func (d *Durations) Left(runs []Remaining, parallel int) Span {
 	var sum, longest Span
 	for _, r := range runs {
@@ -85,11 +85,11 @@ func (d *Durations) Left(runs []Remaining, parallel int) Span {
 	return Span{max(longest.Low, sum.Low/n), max(longest.Median, sum.Median/n), max(longest.High, sum.High/n)}
 }
 
-// earlier is how many of the newest runs are asked for their durations.
+// historySize is the number of recent runs that LoadDurations reads.
 const earlier = 200
 
-// Earlier are the durations of runs below results that came to a verdict which counts,
-// by the length of their recordings. What cannot be read says nothing.
+// LoadDurations reads the durations of recent runs below results that have a final verdict. It
+// skips unreadable runs.
 func Earlier(results string) *Durations {
 	d := &Durations{}
 	dirs, err := directories(results)

@@ -12,13 +12,13 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// hold is a lock of a campaign with the name of its holder in it.
+// campaignLock is a campaign's file lock. The file names the process that holds it.
 type hold struct{ lock *filelock.Lock }
 
-// HeldError says that another process runs the campaign.
+// LockedError reports that another process is running the campaign.
 type HeldError struct {
 	ID string
-	// By is its identity, zero if it has not said so yet.
+	// By identifies that process. It is zero if the process has not written its identity yet.
 	By process.Identity
 }
 
@@ -30,7 +30,7 @@ func (e *HeldError) Error() string {
 	return fmt.Sprintf("the campaign %s is being run by %s: wait for its end, or interrupt it", e.ID, who)
 }
 
-// take locks a campaign's directory for the life of this process.
+// lockDir locks a campaign's directory until it is released or this process exits.
 func take(dir string) (*hold, error) {
 	path := filepath.Join(dir, lockFile)
 	lock, err := filelock.Try(path)
@@ -55,11 +55,11 @@ func take(dir string) (*hold, error) {
 }
 
 func (h *hold) release() {
-	_ = h.lock.Note("") // nobody is named where nobody holds it
+	_ = h.lock.Note("") // clear the holder's identity
 	h.lock.Release()
 }
 
-// holder is who a lock says holds it, zero if it says nobody.
+// holder returns the process named in a lock file, or zero if there is none.
 func holder(path string) process.Identity {
 	raw, err := bounded.ReadFile(path, 4*bounded.KiB)
 	if err != nil {
@@ -72,8 +72,8 @@ func holder(path string) process.Identity {
 	return id
 }
 
-// RunBy is the process that runs a campaign now. It only looks: who wants to be sure
-// that nobody does takes hold of it.
+// RunningProcess returns the process that is running a campaign, if any. It takes no lock, so the
+// result may be stale.
 func RunBy(results, id string) (process.Identity, bool) {
 	by := holder(filepath.Join(results, campaignsDir, id, lockFile))
 	return by, by.Alive()

@@ -21,25 +21,25 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Part says that a campaign is a shard of one that several machines run.
+// ShardInfo marks a campaign as one shard of a plan that several machines run.
 type Part struct {
 	Shard plan.Shard `json:"shard"`
-	// Cells are the names of those that all shards run together.
+	// Cells names the cells of all shards together.
 	Cells []string `json:"cells"`
 }
 
-// Piece is a campaign with the directory of its results.
+// MergeInput is a campaign to merge, usually a shard, and its results directory.
 type Piece struct {
 	*Manifest
 	Results string
 }
 
-// deepest is how far below a path pieces are looked for: a CI puts each machine's
-// artifact into a folder of its own.
+// maxSearchDepth limits how deep FindMergeInputs searches. CI systems put each machine's artifact
+// into a separate subdirectory.
 const deepest = 4
 
-// Pieces are the campaigns below paths, or those whose directories they are: the shards,
-// if there are any.
+// FindMergeInputs returns the campaigns at or below paths. If any of them are shards, it returns
+// only the shards.
 func Pieces(paths []string) ([]Piece, error) {
 	var out []Piece
 	for _, path := range paths {
@@ -58,7 +58,7 @@ func Pieces(paths []string) ([]Piece, error) {
 	return slices.DeleteFunc(out, Piece.whole), nil
 }
 
-// whole says that a piece is no shard.
+// isUnsharded reports whether the campaign is not a shard.
 func (p Piece) whole() bool { return p.Part == nil }
 
 func below(path string) ([]Piece, error) {
@@ -96,9 +96,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// PiecesError says that campaigns are no pieces of one.
+// MergeError reports that campaigns are not shards of the same campaign.
 type PiecesError struct {
-	// What is wrong, each in one line.
+	// Problems has one line per problem.
 	What []string
 }
 
@@ -106,13 +106,12 @@ func (e *PiecesError) Error() string {
 	return "these are no pieces of one campaign: " + strings.Join(e.What, "; ")
 }
 
-// Lacks says of pieces that fit together what none of them has, by shards where those are
-// known; nothing if they are all. The error is a *PiecesError: of another plan, dealt
-// otherwise, or with a cell that two of them have.
+// FindMissing lists the missing shards or, if no shard is missing, the missing cells. It returns a
+// *MergeError if the inputs have different plans, were sharded differently or overlap.
 func Lacks(pieces []Piece) ([]string, error) {
 	first := pieces[0]
 	var wrong []string
-	has := map[string]string{} // the piece with a cell
+	has := map[string]string{} // cell name to the input that has it
 	for _, p := range pieces {
 		if p.PlanHash != first.PlanHash {
 			wrong = append(wrong, fmt.Sprintf("%s has the plan %s and %s has %s", first.name(), first.PlanHash, p.name(), p.PlanHash))
@@ -140,7 +139,7 @@ func Lacks(pieces []Piece) ([]string, error) {
 	return first.missing(pieces, lacking), nil
 }
 
-// missing names the shards that are not there, or else the cells.
+// missing names the absent shards or, if there are none, the absent cells.
 func (p Piece) missing(pieces []Piece, lacking []string) []string {
 	var out []string
 	for n := 1; n <= p.of(); n++ {
@@ -154,7 +153,7 @@ func (p Piece) missing(pieces []Piece, lacking []string) []string {
 	return out
 }
 
-// name tells a piece from the others.
+// name identifies the input in messages.
 func (p Piece) name() string {
 	name := p.Dir(p.Results)
 	if p.Part != nil {
@@ -163,7 +162,7 @@ func (p Piece) name() string {
 	return name
 }
 
-// of is how many shards there are, 0 for what is none.
+// shardCount returns the total number of shards, or 0 for an unsharded campaign.
 func (p Piece) of() int {
 	if p.Part == nil {
 		return 0
@@ -171,7 +170,7 @@ func (p Piece) of() int {
 	return p.Part.Shard.Of
 }
 
-// together are the cells of all pieces.
+// allCells returns the names of the cells of all shards.
 func (p Piece) together() []string {
 	if p.Part != nil {
 		return p.Part.Cells
@@ -183,9 +182,9 @@ func (p Piece) together() []string {
 	return out
 }
 
-// Merge makes one campaign below results out of pieces that fit together. It judges their runs
-// again and copies them. Each entry of lost names a run whose recording is missing or damaged.
-// After an error, including the end of ctx, nothing of the new campaign is left.
+// Merge combines compatible shards into one campaign below results. It judges their runs again and
+// copies them. Each entry of lost names a run whose recording is missing or damaged. After an error
+// or cancellation, the new campaign is removed.
 func Merge(ctx context.Context, results string, pieces []Piece, began time.Time, reckon string) (c *Campaign, done []Run, lost []string, err error) {
 	first := pieces[0]
 	m, err := interrupt.Call(ctx, func() (*Manifest, error) {
@@ -205,7 +204,7 @@ func Merge(ctx context.Context, results string, pieces []Piece, began time.Time,
 	return c, done, lost, nil
 }
 
-// adopt copies the runs of pieces, as many at a time as there are processors.
+// adopt copies the inputs' runs into the campaign, using one goroutine per CPU.
 func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (done []Run, lost []string, err error) {
 	all := c.All()
 	sources, err := interrupt.Call(ctx, func() ([]engine.RunDir, error) { return findRuns(all, pieces) })
@@ -247,7 +246,7 @@ func (c *Campaign) adopt(ctx context.Context, results string, pieces []Piece) (d
 	return done, lost, nil
 }
 
-// findRuns returns the directory of each run, or "" if no piece has a verdict for it.
+// findRuns returns the directory of each run, or "" if no input has a verdict for it.
 func findRuns(runs []Left, pieces []Piece) ([]engine.RunDir, error) {
 	out := make([]engine.RunDir, len(runs))
 	for _, p := range pieces {

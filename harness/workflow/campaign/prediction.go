@@ -10,17 +10,17 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Key is an answer key in short: runs that were judged by different ones are no
-// rows of one table.
+// PredictionSummary is a compact form of a cell's prediction. Runs that were judged against
+// different predictions are not comparable.
 type Key struct {
 	Model string `json:"model"`
-	// Claims are what was predicted, by id.
+	// Claims maps claim IDs to predicted values.
 	Claims map[string]string `json:"claims"`
-	// Guards are the limits and the predicted worst values, by id.
+	// Guards maps guard IDs to their limit and predicted worst value.
 	Guards map[string]string `json:"guards,omitempty"`
 }
 
-// KeyOf is today's answer key of a cell.
+// SummarizePrediction returns the current model's prediction for a cell.
 func KeyOf(c plan.Cell) (Key, error) {
 	s, params, err := c.Load()
 	if err != nil {

@@ -17,20 +17,20 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Run is one repetition of a cell that is done: its verdict stands.
+// CompletedRun is a repetition of a cell that has a final verdict.
 type Run struct {
 	Cell       plan.Cell
 	Repetition int
 	Dir        engine.RunDir
-	// Report has no series: those of a whole campaign are many.
+	// Report omits the time series, which would use too much memory for a whole campaign.
 	Report report.Run
 }
 
-// Left is one that has to be run.
+// PendingRun is a repetition of a cell that still has to run.
 type Left struct {
 	Cell       plan.Cell
 	Repetition int
-	// Again is why a run that there was does not count, empty if there was none.
+	// Again explains why an earlier attempt does not count. It is empty if there was none.
 	Again string
 }
 
@@ -40,9 +40,9 @@ type slot struct {
 	repetition int
 }
 
-// Survey looks at the directories of the campaign's runs. A run is done if it has a
-// verdict other than invalid which its recording gives again; whatever else there is of
-// one is run again. A recording that today's models judge otherwise is a *DiffersError.
+// Progress sorts the campaign's runs into completed and pending. A run is completed if it has a
+// final verdict that judging its recording reproduces. If the current models give a different
+// verdict, the error is a *MismatchError.
 func (m *Manifest) Survey(results string) (done []Run, left []Left, err error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
@@ -69,8 +69,7 @@ func (m *Manifest) Survey(results string) (done []Run, left []Left, err error) {
 	return done, left, m.differ(differ)
 }
 
-// runDirs are the directories of a campaign's runs, those of one repetition in the
-// order of their names, which is that of time.
+// runDirs returns the directories of each repetition of a campaign, oldest first.
 func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	all, err := directories(results)
 	if err != nil {
@@ -79,7 +78,7 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	out := map[slot][]engine.RunDir{}
 	for _, dir := range all {
 		p, err := dir.Plan()
-		if err != nil || p.Campaign != id { // one that was killed as it began has none
+		if err != nil || p.Campaign != id { // a run killed at startup has no plan
 			continue
 		}
 		of := slot{p.Name, p.Repetition}
@@ -88,8 +87,8 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	return out, nil
 }
 
-// Recordings are the directories of the campaign's runs, one for each repetition: that of
-// the run that counts, or else the last.
+// Recordings returns one run directory per repetition: the one with a final verdict, or else the
+// last one with any verdict.
 func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
@@ -104,8 +103,8 @@ func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
 	return out, nil
 }
 
-// counting is the run that counts among those of one repetition, or else the last with a
-// verdict; "" if none has one.
+// selectRun returns the first directory with a final verdict, or else the last one with any
+// verdict, or else "".
 func counting(dirs []engine.RunDir) (out engine.RunDir) {
 	for _, dir := range dirs {
 		if _, v, err := readVerdict(dir); err == nil {
@@ -117,7 +116,7 @@ func counting(dirs []engine.RunDir) (out engine.RunDir) {
 	return out
 }
 
-// directories are those of all runs below results, by name.
+// directories returns all run directories below results, sorted by name.
 func directories(results string) ([]engine.RunDir, error) {
 	runs := filepath.Join(results, engine.RunsDir)
 	entries, err := os.ReadDir(runs)
@@ -133,8 +132,8 @@ func directories(results string) ([]engine.RunDir, error) {
 	return out, err
 }
 
-// look finds the run that counts among those of one repetition. There is none where
-// again says why, or where there are no directories.
+// findCompleted returns the completed run among the attempts of one repetition. If there is none,
+// again explains why the last attempt does not count.
 func look(dirs []engine.RunDir) (run *Run, again string, err error) {
 	for _, dir := range dirs {
 		run, again, err = lookAt(dir)
@@ -180,7 +179,7 @@ func withoutSeries(r report.Run) report.Run {
 	return r
 }
 
-// otherVerdict is of a run that is judged otherwise today.
+// verdictChangedError reports that the current models judge a stored run differently.
 type otherVerdict struct{ dir engine.RunDir }
 
 func (e *otherVerdict) Error() string {
@@ -196,7 +195,7 @@ func readVerdict(dir engine.RunDir) ([]byte, judge.Verdict, error) {
 	return text, v, json.Unmarshal(text, &v)
 }
 
-// completeReports writes those that a run was killed before.
+// completeReports writes the reports if a run was killed before it wrote all of them.
 func completeReports(dir engine.RunDir, r report.Run) error {
 	for _, name := range []string{engine.JUnitFile, engine.HTMLFile} {
 		if _, err := os.Stat(dir.File(name)); errors.Is(err, fs.ErrNotExist) {
@@ -206,16 +205,16 @@ func completeReports(dir engine.RunDir, r report.Run) error {
 	return nil
 }
 
-// Counts says whether a run with this outcome is done. One that is inconclusive is: to
-// run it until something else comes out would be to choose among results.
+// IsFinal reports whether a run with this outcome is completed. An inconclusive outcome is final,
+// because retrying until it changes would bias the results.
 func Counts(o judge.Outcome) bool {
 	return o == judge.Pass || o == judge.Fail || o == judge.Undecided
 }
 
-// Outcomes count the runs of a campaign that have a verdict, as it stands.
+// OutcomeCounts holds the number of runs for each outcome.
 type Outcomes map[judge.Outcome]int
 
-// Done is how many have one that counts.
+// Done returns the number of runs with a final outcome.
 func (o Outcomes) Done() int {
 	n := 0
 	for outcome, runs := range o {
@@ -226,7 +225,7 @@ func (o Outcomes) Done() int {
 	return n
 }
 
-// OutcomesOf counts verdicts by outcome.
+// CountOutcomes counts verdicts by outcome.
 func OutcomesOf(vs []judge.Verdict) Outcomes {
 	out := Outcomes{}
 	for _, v := range vs {
@@ -235,7 +234,7 @@ func OutcomesOf(vs []judge.Verdict) Outcomes {
 	return out
 }
 
-// Peek reads the campaign's verdicts without judging anything again.
+// StoredVerdicts reads the campaign's verdicts without judging the recordings again.
 func (m *Manifest) Peek(results string) ([]judge.Verdict, error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
@@ -250,7 +249,8 @@ func (m *Manifest) Peek(results string) ([]judge.Verdict, error) {
 	return out, nil
 }
 
-// best is the verdict that counts among the runs of one repetition.
+// selectVerdict returns the first final verdict among a repetition's attempts, or else the last
+// verdict.
 func best(dirs []engine.RunDir) judge.Verdict {
 	var out judge.Verdict
 	for _, dir := range dirs {

@@ -14,19 +14,19 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Rollouts is Argo Rollouts for a cluster to play with.
+// RolloutsAddon installs Argo Rollouts into a cluster that is kept for manual experiments.
 type Rollouts struct {
 	Builder *toolchain.Builder
 	Clock   clock.Clock
-	// Root is the directory of an embedded cluster's root, whose clean-up finds the
-	// controller by it.
+	// Root is the state directory of embedded clusters. Cleanup uses it to find the controller's
+	// process.
 	Root string
-	// Parts have the controller.
+	// Parts must contain the built controller.
 	Parts Parts
 }
 
-// Accompany installs the CRDs and starts the controller, which outlives this program as
-// the cluster does, and goes with it.
+// Accompany installs the CRDs and starts the controller. The controller outlives this process and
+// stops with the cluster.
 func (r Rollouts) Accompany(ctx context.Context, c cluster.Cluster) error {
 	artifact, ok := r.Parts[scenario.ArgoRollouts]
 	if !ok {
@@ -72,8 +72,8 @@ func (r Rollouts) asProcess(ctx context.Context, c cluster.Cluster, artifact too
 	return errors.Join(err, sup.Close(context.WithoutCancel(ctx)))
 }
 
-// inPod runs the controller for the namespace default: upstream's manifests give it the
-// rights of one.
+// inPod deploys the controller to watch the default namespace. The upstream manifests grant it
+// permissions in only one namespace.
 func (r Rollouts) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
 	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.User})
 	if err != nil {

@@ -11,22 +11,20 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Parts are the built components of a cell, by name; versions that come later by
-// name and version, "argo-rollouts@v1.9.2".
+// Artifacts holds a cell's built components by name. Upgrade versions have keys such as
+// "argo-rollouts@v1.9.2".
 type Parts map[string]toolchain.Artifact
 
-// Components that are no part of any cell's versions.
+// Components whose versions a cell cannot select.
 const (
 	etcd = "etcd"
 	kwok = "kwok"
-	// trafficProgram is the program in the pods of the workload, the one that sends
-	// requests to them, and the one of the proxies that connect to istiod.
+	// trafficProgram provides the workload's server, the load generator and the simulated proxies.
 	trafficProgram = "traffic"
 )
 
-// Requests lists the components that a cell needs, in the order of building. A
-// cluster of containers brings its own Kubernetes, as an image that its provider
-// finds or builds.
+// BuildRequests lists the components that a cell needs, in build order. Kubernetes is omitted for
+// container clusters, whose provider supplies a node image.
 func Requests(cell plan.Cell) []toolchain.Request {
 	var out []toolchain.Request
 	for _, w := range wanted(cell) {
@@ -35,7 +33,7 @@ func Requests(cell plan.Cell) []toolchain.Request {
 	return out
 }
 
-// want is a component to be built, and the name that it then has among the parts.
+// buildTarget is a component to build and its key in Artifacts.
 type want struct {
 	part string
 	toolchain.Request
@@ -69,7 +67,7 @@ func wanted(cell plan.Cell) []want {
 
 func later(component, version string) string { return component + "@" + version }
 
-// partOf is the name of the part that a component of the cell is at a version.
+// artifactKey returns the key in Artifacts for one version of a component.
 func partOf(cell plan.Cell, component, version string) string {
 	if version == cell.Versions[component] {
 		return component
@@ -77,7 +75,7 @@ func partOf(cell plan.Cell, component, version string) string {
 	return later(component, version)
 }
 
-// Build builds what a cell needs, or takes it from the cache.
+// Build builds the components that a cell needs, or takes them from the cache.
 func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Parts, error) {
 	parts := Parts{}
 	for _, w := range wanted(cell) {
@@ -90,7 +88,7 @@ func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Parts, error) {
 	return parts, nil
 }
 
-// Path is the path of a program of a component.
+// Path returns the path of one of a component's binaries.
 func (p Parts) Path(component, program string) (string, error) {
 	a, ok := p[component]
 	if !ok {
@@ -99,7 +97,7 @@ func (p Parts) Path(component, program string) (string, error) {
 	return a.Path(program)
 }
 
-// Components are the header's lines about what takes part in a run of the cell.
+// Components describes the cell's components for the recording's header.
 func (p Parts) Components(cell plan.Cell) []recording.Component {
 	var out []recording.Component
 	for _, w := range wanted(cell) {
@@ -124,17 +122,17 @@ func (p Parts) Components(cell plan.Cell) []recording.Component {
 	return out
 }
 
-// fromNodeImage is the source of a Kubernetes that nodes bring along.
+// fromNodeImage is the recorded source of a Kubernetes that comes with the node image.
 const fromNodeImage = "node image"
 
-// ran says whether a program of a component takes part: Kubernetes' own
-// controller manager does not where there is one of another version.
+// isUsed reports whether a component's binary runs. The controller manager of Kubernetes does not
+// if a separate version replaces it.
 func (p Parts) ran(component, program string) bool {
 	_, own := p[scenario.ControllerManager]
 	return !own || component != scenario.Kubernetes || program != scenario.ControllerManager
 }
 
-// versions are what scripts and models see: releases, and for a directory the
+// versions returns each component's release for scripts and models. A source directory maps to the
 // release that it is based on.
 func (p Parts) versions(cell plan.Cell) map[string]string {
 	h := recording.Header{Components: p.Components(cell)}

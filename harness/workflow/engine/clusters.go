@@ -11,34 +11,34 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// clusters are those that runs share. A cluster comes up for the first run that
-// needs it, and goes when no run that is still to come can use it: two at a time
-// are too much for a small machine.
+// clusterPool manages the clusters that runs share. It starts a cluster for the first run that
+// needs it and removes it when no pending run can use it, because a small machine cannot run two at
+// once.
 type clusters struct {
 	mu     sync.Mutex
 	shared []*sharedCluster
-	// ahead are the runs that were announced and are not over.
+	// pending lists the announced cells that still have unfinished runs.
 	ahead     []expected
 	announced bool
 }
 
-// expected is a cell with how many of its runs are not over.
+// pendingCell is a cell and its number of unfinished runs.
 type expected struct {
 	cell plan.Cell
 	runs int
 }
 
-// sharedCluster is a cluster in use by any number of runs, or about to be.
+// sharedCluster is a running or starting cluster that several runs can use.
 type sharedCluster struct {
-	of      plan.Cell     // that it came up for
-	users   int           // runs that have it or wait for it
-	retired bool          // no further run gets it
-	turn    chan struct{} // holds a token while nobody brings it up or down
+	of      plan.Cell     // the cell that it was started for
+	users   int           // runs that use it or wait for it
+	retired bool          // not given to further runs
+	turn    chan struct{} // a lock: take the token to start or stop it
 	cluster cluster.Cluster
 }
 
-// expect announces runs: a cluster that none of them can use any more is removed
-// at once. Without it clusters go when another has to come up, or at the end.
+// expect announces upcoming runs, so that a cluster is removed as soon as none of them needs it.
+// Otherwise clusters are removed when another one starts, or on close.
 func (c *clusters) expect(cells []plan.Cell) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,15 +48,14 @@ func (c *clusters) expect(cells []plan.Cell) {
 	}
 }
 
-// lease is a run's hold on a shared cluster.
+// lease is one run's reference to a shared cluster.
 type lease struct {
 	cluster.Cluster
 	of *sharedCluster
 }
 
-// get returns a cluster that serves the cell, which it brings up if there is none, or
-// if a part of it ended by itself. Who waits for another run's cluster goes on
-// waiting when that run is aborted, and brings it up itself.
+// get returns a cluster for the cell, and starts one if none exists or the existing one has failed.
+// If the run that is starting the cluster is aborted, a waiting run starts it instead.
 func (c *clusters) get(ctx context.Context, cell plan.Cell, up func(context.Context) (cluster.Cluster, error)) (*lease, error) {
 	s := c.serving(cell)
 	got, err := c.running(ctx, s, up)
@@ -76,13 +75,13 @@ func (c *clusters) running(ctx context.Context, s *sharedCluster, up func(contex
 	}
 	if s.cluster != nil && ended(s.cluster) {
 		if err := s.cluster.Down(context.WithoutCancel(ctx)); err != nil {
-			// Without the type: whether it is left in the end is told by close.
+			// Use %v, not %w: close reports whether the cluster is left behind.
 			return nil, fmt.Errorf("the cluster ended by itself and cannot be removed: %v", err)
 		}
 		s.cluster = nil
 	}
 	if s.cluster == nil {
-		_ = c.sweep(ctx, func(idle *sharedCluster) bool { return !c.needed(idle) }) // close tells what is left
+		_ = c.sweep(ctx, func(idle *sharedCluster) bool { return !c.needed(idle) }) // close reports leftovers
 		var err error
 		if s.cluster, err = up(ctx); err != nil {
 			s.cluster = nil
@@ -101,7 +100,7 @@ func ended(c cluster.Cluster) bool {
 	}
 }
 
-// serving is the cluster for a cell, which counts the caller as a user.
+// acquire finds or adds a cluster entry for the cell and counts the caller as a user.
 func (c *clusters) serving(cell plan.Cell) *sharedCluster {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,8 +123,8 @@ func (c *clusters) release(s *sharedCluster, retire bool) {
 	s.retired = s.retired || retire
 }
 
-// over says that a run of the cell has come to its end, and removes the clusters
-// that nothing needs any more. What cannot be removed is left to close.
+// runFinished marks one run of the cell as finished and removes clusters that are no longer needed.
+// close retries failed removals.
 func (c *clusters) over(ctx context.Context, cell plan.Cell, say func(format string, args ...any)) {
 	c.mu.Lock()
 	if i := slices.IndexFunc(c.ahead, func(e expected) bool { return e.cell.Name == cell.Name }); i >= 0 {
@@ -147,13 +146,13 @@ func (c *clusters) over(ctx context.Context, cell plan.Cell, say func(format str
 	}
 }
 
-// needed says whether a run that was announced can use the cluster.
+// needed reports whether a pending run can use the cluster.
 func (c *clusters) needed(s *sharedCluster) bool {
 	return !s.retired && slices.ContainsFunc(c.ahead, func(e expected) bool { return s.of.Serves(e.cell) })
 }
 
-// sweep removes clusters that no run uses and that are to go, which is asked under
-// the lock. One that cannot be removed is kept, without further use.
+// sweep removes the unused clusters for which goes returns true. It calls goes with the lock held.
+// A cluster that cannot be removed stays in the pool as retired.
 func (c *clusters) sweep(ctx context.Context, goes func(*sharedCluster) bool) error {
 	c.mu.Lock()
 	var going []*sharedCluster
@@ -180,12 +179,12 @@ func (c *clusters) sweep(ctx context.Context, goes func(*sharedCluster) bool) er
 	return errors.Join(errs...)
 }
 
-// close takes all clusters down. No run may be under way.
+// close removes all clusters. No run may be in progress.
 func (c *clusters) close(ctx context.Context) error {
 	return c.sweep(ctx, func(*sharedCluster) bool { return true })
 }
 
-// down removes a cluster. The error says what is left.
+// down removes a cluster. The error names what was left behind.
 func down(ctx context.Context, c cluster.Cluster) error {
 	return cluster.Left("cluster "+c.Name(), c.Down(ctx))
 }

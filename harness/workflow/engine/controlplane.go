@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// controlPlane is istiod's replicas, wherever they run, and the proxies.
+// controlPlane gives a script control of the istiod replicas and the simulated proxies.
 type controlPlane struct {
 	istiods
 	*proxies
@@ -28,46 +28,45 @@ type controlPlane struct {
 
 var _ driver.ControlPlane = (*controlPlane)(nil)
 
-// istiods are the replicas: istio.Processes or istio.Deployment.
+// istiods manages the istiod replicas. istio.Processes and istio.Deployment implement it.
 type istiods interface {
 	driver.Replicas
 	Close(ctx context.Context) error
 }
 
-// scripted says whether the script decides over istiod and its proxies.
+// scriptsIstiod reports whether the script controls istiod and its proxies.
 func (r *run) scripted() bool {
 	return slices.Contains(r.scenario.Needs(r.params), cluster.ScriptedMesh)
 }
 
-// AwaitConnected waits until every proxy is connected to a replica that was not taken
-// away.
+// AwaitConnected waits until every proxy is connected to a replica that still exists.
 func (c *controlPlane) AwaitConnected(ctx context.Context, limit time.Duration) error {
 	return c.awaitConnected(ctx, c.Replicas(), limit)
 }
 
-// close ends the proxies, if they are still there, and the replicas.
+// close stops any remaining proxies and the replicas.
 func (c *controlPlane) close(ctx context.Context) error {
 	c.abandon(ctx)
 	return c.istiods.Close(ctx)
 }
 
-// istiodMetrics are the prefixes of what is sampled of each replica: connections,
-// pushes, and what they cost.
+// istiodMetrics lists the prefixes of the metrics sampled from each replica: connections, pushes
+// and resource use.
 var istiodMetrics = []string{
 	"pilot_xds", "pilot_proxy_convergence_time", "pilot_proxy_queue_time", "pilot_push_triggers", "pilot_services", "process_",
 	"go_goroutines", "go_gc_gomemlimit_bytes", "go_memstats_heap_alloc_bytes", "go_memstats_heap_inuse_bytes", "go_memstats_stack_inuse_bytes",
 	"go_memstats_sys_bytes", "go_memstats_next_gc_bytes", "go_memstats_alloc_bytes_total", "go_sched_",
 }
 
-// istiodBuckets are histograms of which quantiles would be guesses: most of what
-// they count is in their first bucket.
+// istiodBuckets lists histograms that are recorded as buckets. Most samples fall into the first
+// bucket, so quantiles would be inaccurate.
 var istiodBuckets = []string{"pilot_xds_push_time", "pilot_proxy_convergence_time"}
 
-// memoryInterval is short: memory that a burst takes may be given back a second later.
+// memoryInterval is short because the memory of a burst may be released within a second.
 const memoryInterval = 250 * time.Millisecond
 
-// observer records what becomes of replicas and samples each. Those that are Ready
-// are told to ready.
+// observer returns an Observer that records replica events, samples each replica and passes the
+// Ready endpoints to ready.
 func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pulse, ready func([]istio.Endpoint)) istio.Observer {
 	return istio.Observer{
 		Now:   rec.Now,
@@ -91,17 +90,16 @@ func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pul
 	}
 }
 
-// machine records how many CPUs there are.
+// recordCPUCount records the machine's number of CPUs.
 func machine(rec *recorder.Recorder, cpus int) {
 	rec.Observe(recording.Fact{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
 }
 
-// limitInterval is the kernel's period: what is used in one shows.
+// limitInterval equals the kernel's CFS period, so that each period's usage is visible.
 const limitInterval = cpumodel.Period
 
-// limitSampler samples what the kernel counts of a process with a limit, by the names
-// that kubelets have for it. The use is read last, so that it holds all that was used
-// in the periods that are counted.
+// limitSampler samples the cgroup counters of a CPU-limited process under the kubelet's metric
+// names. Usage is read last, so that it covers all counted periods.
 func limitSampler(replica string, read func() (cgroup.Stat, error)) recorder.Sampler {
 	labels := map[string]string{recording.ContainerLabel: recording.IstiodContainer, "replica": replica}
 	return recorder.Sampler{Name: "cgroup/" + replica, Interval: limitInterval, Sample: func(context.Context) ([]recording.Sample, error) {
@@ -119,7 +117,7 @@ func limitSampler(replica string, read func() (cgroup.Stat, error)) recorder.Sam
 	}}
 }
 
-// istiodPart is the part that istiod is at a version of the cell's: empty is the first.
+// istiodPart returns the artifact key of an istiod version. An empty version means the initial one.
 func (r *run) istiodPart(version string) (string, error) {
 	if version == "" {
 		return scenario.Istiod, nil
@@ -131,8 +129,8 @@ func (r *run) istiodPart(version string) (string, error) {
 	return part, nil
 }
 
-// census is what is known of which proxies have begun, were admitted, and are
-// connected to which replica.
+// connectionTracker tracks which proxies have started, which were admitted, and which replica each
+// is connected to.
 type census struct {
 	mu              sync.Mutex
 	begun, admitted map[string]bool
@@ -140,10 +138,10 @@ type census struct {
 	waiting         []headcount
 }
 
-// headcount is somebody who waits for so many.
+// connectionWaiter waits for minimum numbers of started, admitted and connected proxies.
 type headcount struct {
 	begun, admitted int
-	// connected is how many are connected to one of the replicas.
+	// connected is the number of proxies that must be connected to a replica listed in to.
 	connected int
 	to        []string
 	reached   chan struct{}
@@ -153,7 +151,7 @@ func newCensus() *census {
 	return &census{begun: map[string]bool{}, admitted: map[string]bool{}, connected: map[string]string{}}
 }
 
-// see takes in what became of a connection.
+// observe updates the counts from a connection event.
 func (c *census) see(f recording.Fact) {
 	if f.Connection == nil {
 		return
@@ -174,7 +172,7 @@ func (c *census) see(f recording.Fact) {
 	c.waiting = slices.DeleteFunc(c.waiting, c.tell)
 }
 
-// tell says whether a headcount is reached. Holds the lock.
+// notifyIfReached wakes h and returns true if its counts are reached. The caller holds the lock.
 func (c *census) tell(h headcount) bool {
 	reached := len(c.begun) >= h.begun && len(c.admitted) >= h.admitted && (h.connected == 0 || c.at(h.to) >= h.connected)
 	if reached {
@@ -183,7 +181,7 @@ func (c *census) tell(h headcount) bool {
 	return reached
 }
 
-// at counts those that are connected to one of the replicas. Holds the lock.
+// countConnectedTo counts the proxies connected to any of replicas. The caller holds the lock.
 func (c *census) at(replicas []string) int {
 	n := 0
 	for _, replica := range c.connected {
@@ -194,12 +192,14 @@ func (c *census) at(replicas []string) int {
 	return n
 }
 
-// reached is closed once so many have begun and so many were ever admitted.
+// reached returns a channel that is closed once the given numbers of proxies have started and have
+// been admitted at least once.
 func (c *census) reached(begun, admitted int) <-chan struct{} {
 	return c.await(headcount{begun: begun, admitted: admitted})
 }
 
-// reconnected is closed once so many are connected to one of the replicas.
+// reconnected returns a channel that is closed once the given number of proxies is connected to the
+// replicas listed in to.
 func (c *census) reconnected(proxies int, to []string) <-chan struct{} {
 	return c.await(headcount{connected: proxies, to: to})
 }

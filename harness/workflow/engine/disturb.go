@@ -10,21 +10,20 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 )
 
-// Disturbance is what is done to a cluster on purpose while a script plays,
-// such as a restart of its API server. What follows from it is for the judge.
+// Disturbance is a fault injected into a cluster while a script runs, such as an API server
+// restart. The judge evaluates its effects.
 type Disturbance struct {
-	// Name is recorded as a step, so that the recording says what was done when.
+	// Name is recorded as a step, so that the recording shows when it happened.
 	Name string
-	// Step is the step of the script at whose begin it is done, beside the step.
+	// Step names the script step that triggers it. Both run concurrently.
 	Step string
-	// Shared: it leaves the cluster fit for others, and may be done to one that
-	// runs share.
+	// Shared is true if the disturbance is safe on a cluster that other runs share.
 	Shared bool
-	// Do does it. It fails the run if it cannot.
+	// Do injects the fault. An error fails the run.
 	Do func(ctx context.Context, c cluster.Cluster) error
 }
 
-// disturber does the disturbances of one run, each once.
+// disturber injects each disturbance of a run once.
 type disturber struct {
 	run  *run
 	rec  *recorder.Recorder
@@ -40,7 +39,7 @@ func (r *run) newDisturber(ctx context.Context, fail context.CancelCauseFunc, re
 	return &disturber{run: r, rec: rec, ctx: ctx, fail: fail, begun: map[int]bool{}}
 }
 
-// at is told that a step begins.
+// at starts the disturbances that step triggers.
 func (d *disturber) at(step string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -62,8 +61,8 @@ func (d *disturber) do(what Disturbance) {
 	}
 }
 
-// wait returns when all are done. A run in which one of them never happened,
-// though its script came to the end, is not the run that was asked for.
+// wait waits for all started disturbances. It returns an error if the script finished without
+// triggering one of them.
 func (d *disturber) wait(scriptErr error) error {
 	d.tasks.Wait()
 	if scriptErr != nil {

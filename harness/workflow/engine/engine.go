@@ -1,6 +1,5 @@
-// Package engine runs cells: it brings a cluster up, installs and starts the
-// components, records, plays the script, stops, takes everything down again
-// and judges what was recorded. It is plain Go and knows no test framework.
+// Package engine runs one cell: it starts a cluster and the components, records while the script
+// runs, tears everything down and judges the recording. It does not depend on a test framework.
 package engine
 
 import (
@@ -30,65 +29,65 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Engine runs cells with everything that they need given to it.
+// Engine runs cells. Its fields supply all dependencies.
 type Engine struct {
 	// Results is the directory that holds runs/.
 	Results string
-	// Campaign is the id of the campaign that the runs belong to, if they do.
+	// Campaign is the ID of the runs' campaign, if any.
 	Campaign string
 	Builder  *toolchain.Builder
-	// Provider makes the provider of a cell's cluster; see package providers.
+	// Provider returns the cluster provider for a cell; see package providers.
 	Provider func(cell plan.Cell, parts Parts) (cluster.Provider, error)
 	Clock    clock.WithTicker
-	// Keep leaves the cluster of a run up, once it is recorded, until the context
-	// ends: the controllers under test are our children and need us alive.
+	// KeepCluster keeps a run's cluster up after recording, until the context ends. Run blocks
+	// meanwhile, because the controllers are child processes.
 	Keep bool
-	// Disturb is done to every run's cluster while its script plays.
+	// Disturbances are injected into every run's cluster while its script runs.
 	Disturb []Disturbance
-	// Pod says which one the runs are made in, if they are in any.
+	// Pod identifies the pod that Reckon itself runs in, if any.
 	Pod string
-	// Reckon is our own version, recorded in headers.
+	// ReckonVersion is written to recording headers.
 	Reckon   string
 	Progress func(Progress)
 
 	clusters clusters
 }
 
-// Expect announces the cells that will be run, each as often as it says, so that a
-// cluster which runs share is removed with the last of them that can use it.
+// AnnounceCells declares the cells that will run, so that a shared cluster is removed after the
+// last run that can use it.
 func (e *Engine) Expect(cells []plan.Cell) { e.clusters.expect(cells) }
 
-// Close takes down the clusters that runs shared. It must be called once, when
-// no run is under way any more. The error is a *cluster.LeftError.
+// Close removes the shared clusters. Call it once, after all runs have finished. The error is a
+// *cluster.LeftError.
 func (e *Engine) Close(ctx context.Context) error { return e.clusters.close(ctx) }
 
-// Progress is one line of what is being done.
+// Progress is one progress message of a run.
 type Progress struct {
 	Cell       string
 	Repetition int
 	Text       string
 }
 
-// ErrInvalid wraps what made a run invalid: the environment, not the component.
+// ErrInvalid marks a failure of the test environment, as opposed to the component under test.
 var ErrInvalid = errors.New("invalid run")
 
-// AbortError says that a run was ended from outside: by an interrupt or a time limit.
+// AbortError reports that an interrupt or a time limit ended a run.
 type AbortError struct{ Cause error }
 
 func (e *AbortError) Error() string { return "aborted: " + e.Cause.Error() }
 func (e *AbortError) Unwrap() error { return e.Cause }
 
-// Outcome is a run with its verdict.
+// RunResult is a finished run's directory and verdict.
 type Outcome struct {
 	Dir RunDir
 	Run report.Run
-	// Cleanup is set when the tear-down left something.
+	// Cleanup is set if the teardown left something behind.
 	Cleanup error
 }
 
-// Run runs one repetition of a cell. A run that could not be completed still
-// has a recording with the fault in it, and so an invalid verdict. The error is
-// for what has no verdict at all: a bad plan, a build that failed, an abort.
+// Run runs one repetition of a cell. If the environment fails, the fault is recorded and the
+// verdict is invalid. Run returns an error if there is no verdict at all, as after a bad plan, a
+// failed build or an abort.
 func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetition int) (*Outcome, error) {
 	s, params, err := cell.Load()
 	if err != nil {
@@ -120,7 +119,7 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Parts, repetitio
 	return out, dir.LinkLatest()
 }
 
-// Adopt files a recording that was made elsewhere as a run of the cell, and judges it.
+// ImportRun judges a recording from another machine and stores it as a run of the cell.
 func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcome, error) {
 	run, err := judgeStream(bytes.NewReader(recorded), Prediction)
 	if err == nil {
@@ -139,7 +138,7 @@ func (e *Engine) Adopt(cell plan.Cell, repetition int, recorded []byte) (*Outcom
 	return &Outcome{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
 }
 
-// IsOf says that a run which came from elsewhere is another one than it is filed as.
+// CheckIdentity returns an error unless run is the given repetition of the given cell.
 func IsOf(run report.Run, cell plan.Cell, repetition int) error {
 	if h := run.Header; h.Cell != cell.Name || h.Repetition != repetition {
 		return fmt.Errorf("it is run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
@@ -147,27 +146,27 @@ func IsOf(run report.Run, cell plan.Cell, repetition int) error {
 	return nil
 }
 
-// unjudged gives a run whose recording cannot be read (a full disk cut it) the
-// verdict that it deserves.
+// markUnreadable gives an invalid verdict to a run whose recording cannot be read, for example
+// because the disk filled up.
 func (r *run) unjudged(out *Outcome, cause error) error {
 	if r.fault != nil {
 		cause = fmt.Errorf("%w; and so %w", r.fault, cause)
 	}
 	v := judge.Unreadable(r.header(), cause.Error())
 	out.Run = report.Run{Header: r.header(), Verdict: v, Changed: changed(r.header())}
-	_ = WriteReports(out.Dir, out.Run) // the disk is full: the verdict is returned all the same
+	_ = WriteReports(out.Dir, out.Run) // return the verdict even if the disk is full
 	return nil
 }
 
-// cleanupOf is what an error says is left; see Outcome.
+// cleanupOf returns the part of err that describes leftovers, or nil.
 func cleanupOf(err error) error {
 	if left := cluster.LeftOf(err); left != nil {
 		return left
 	}
-	return nil // not left: a nil *LeftError is no nil error
+	return nil // a nil *LeftError would be a non-nil error
 }
 
-// run is one repetition under way.
+// run holds the state of one repetition in progress.
 type run struct {
 	engine     *Engine
 	cell       plan.Cell
@@ -176,22 +175,22 @@ type run struct {
 	params     any
 	dir        RunDir
 	repetition int
-	// seed is that of what proxies draw. Were it the same each time, repetitions would share
-	// their luck, and a model's tolerance, which is for one run in a thousand, would not hold.
+	// seed seeds the proxies' random numbers. It differs between repetitions, because the models'
+	// tolerances (one miss in a thousand runs) assume independent runs.
 	seed int64
 
-	// on is what the cluster offers, and site where its components run.
+	// on holds the cluster's capabilities, and runtime runs the components.
 	on      cluster.Capabilities
 	site    site
 	cluster cluster.Cluster
-	// lease is the run's hold on a cluster that it shares, nil on one of its own.
+	// lease is nil unless the run uses a shared cluster.
 	lease *lease
-	// namespace that the drill's objects live in.
+	// namespace holds the drill's objects.
 	namespace string
 	base      time.Time
-	// fault is what made the run invalid, if anything did.
+	// fault is the reason why the run is invalid, or nil.
 	fault error
-	// aborted is why the run was ended from outside, nil if it was not.
+	// aborted is the reason why the run was canceled, or nil.
 	aborted error
 }
 
@@ -199,7 +198,7 @@ func (r *run) say(format string, args ...any) {
 	r.engine.Progress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
 }
 
-// play gets a cluster, records and scripts on it and leaves it as the cell says.
+// runOnCluster acquires a cluster, records the script on it and releases it.
 func (r *run) play(ctx context.Context) (err error) {
 	r.base = r.engine.Clock.Now()
 	provider, err := r.engine.Provider(r.cell, r.parts)
@@ -219,7 +218,7 @@ func (r *run) play(ctx context.Context) (err error) {
 	return err
 }
 
-// up brings a cluster up, or returns the one that the cell shares with others.
+// up starts a dedicated cluster or leases a shared one.
 func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluster, error) {
 	up := func(ctx context.Context) (cluster.Cluster, error) {
 		r.say("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
@@ -244,31 +243,31 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 	return lease.Cluster, nil
 }
 
-// shares says whether the run uses a cluster beside others. One whose cluster is
-// disturbed on purpose does not.
+// shares reports whether the run uses a shared cluster. A disturbance that is not marked Shared
+// prevents that.
 func (r *run) shares() bool {
 	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturb, func(d Disturbance) bool { return !d.Shared })
 }
 
-// ownNamespace is the drill's namespace where a cluster serves one run.
+// ownNamespace is the drill's namespace on a dedicated cluster.
 const ownNamespace = "drill"
 
-// sharedNamespace tells the runs on one cluster apart: the run directory is
-// unique, and its hash keeps the name short enough for a label.
+// sharedNamespace returns a unique namespace for a run on a shared cluster. It hashes the run
+// directory's name to stay short enough for a label.
 func (r *run) sharedNamespace() string {
 	sum := sha256.Sum256([]byte(filepath.Base(string(r.dir))))
 	name := strings.ToLower(strings.NewReplacer(".", "-", "_", "-").Replace(r.cell.Slug()))
 	return fmt.Sprintf("%s-%x", strings.Trim(name[:min(len(name), 40)], "-"), sum[:4])
 }
 
-// giveUp removes a cluster that could not be equipped, and keeps its logs.
+// discardCluster saves the logs of a cluster whose setup failed, and removes it.
 func (r *run) giveUp(ctx context.Context, c cluster.Cluster, err error) error {
 	r.cluster = c
 	return errors.Join(err, r.saveLogs(ctx), down(context.Background(), c))
 }
 
-// leave takes a cluster of the run's own down. A shared one stays for the
-// others; a run that failed on it takes its logs along.
+// releaseCluster removes a dedicated cluster or releases a shared one. It saves the logs of a
+// shared cluster only if the run failed.
 func (r *run) leave(ctx context.Context) error {
 	var logs error
 	if r.lease == nil || r.fault != nil {
@@ -282,9 +281,8 @@ func (r *run) leave(ctx context.Context) error {
 	return errors.Join(logs, down(context.Background(), r.cluster))
 }
 
-// vacate removes what the run put into a shared cluster, and says whether others
-// can go on using it. It is not tried where the run was ended from outside, which
-// mostly ends all of them: what is in the cluster goes with it, and faster so.
+// cleanSharedCluster removes the run's objects and reports whether the cluster can be reused. It
+// does nothing after an abort, which usually ends all runs: removing the whole cluster is faster.
 func (r *run) vacate(ctx context.Context) bool {
 	if ctx.Err() != nil {
 		return false
@@ -298,10 +296,9 @@ func (r *run) vacate(ctx context.Context) bool {
 	return err == nil
 }
 
-// saveLogs copies the logs of every process into the run directory, and of nodes
-// what they know of themselves if the run failed, but not while somebody who pressed
-// Ctrl-C waits. A full disk must not keep the cluster from being removed, so that is
-// no error here.
+// saveLogs copies process logs into the run directory. After a failure it also collects node logs,
+// unless the user pressed Ctrl-C. Write errors are ignored, so that a full disk does not block
+// removing the cluster.
 func (r *run) saveLogs(ctx context.Context) error {
 	interrupted := errors.Is(ctx.Err(), context.Canceled)
 	if nodes, ok := r.cluster.(cluster.LogCollector); ok && r.fault != nil && !interrupted {
@@ -326,8 +323,8 @@ func (r *run) saveLogs(ctx context.Context) error {
 	return nil
 }
 
-// invalidBeforeRecording writes a recording that holds nothing but the fault,
-// so that an environment that fails early is judged like any other run.
+// invalidBeforeRecording writes a recording that contains only the fault, so that an early
+// environment failure is judged like any other run.
 func (r *run) invalidBeforeRecording(cause error) error {
 	r.fault = cause
 	f, err := os.Create(r.dir.File(RecordingFile))
@@ -360,7 +357,7 @@ func (r *run) header() recording.Header {
 		maps.Copy(facts, h.Cluster.Facts)
 		h.Cluster.Facts = facts
 	}
-	for i, c := range h.Components { // whatever image the nodes have
+	for i, c := range h.Components { // record the version that the nodes really run
 		if v := h.Cluster.Facts["version/kube-apiserver"]; c.Source == fromNodeImage && v != "" {
 			h.Components[i].Version = v
 		}

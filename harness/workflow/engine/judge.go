@@ -18,11 +18,11 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// Predict makes the answer key that a recording is held against.
+// PredictFunc returns the prediction that a recording is judged against.
 type Predict func(h recording.Header) (judge.Prediction, error)
 
-// recorded are the scenario of a recording and its parameters, those that the
-// scenario did not have yet at their defaults.
+// recordedScenario returns a recording's scenario and parameters. Parameters that were added after
+// it was recorded get their defaults.
 func recorded(h recording.Header) (scenario.Scenario, any, error) {
 	s, err := scenarios.Recorded(h.Scenario)
 	if err != nil {
@@ -35,8 +35,8 @@ func recorded(h recording.Header) (scenario.Scenario, any, error) {
 	return s, params, nil
 }
 
-// Comparable is a run as comparisons want it, with its parameters in today's form.
-// Errors are those of the parameters.
+// ToComparable converts a judged run for package compare, with its parameters in the current
+// format. It fails if the parameters cannot be decoded.
 func Comparable(r report.Run) (compare.Run, error) {
 	_, params, err := recorded(r.Header)
 	if err != nil {
@@ -46,7 +46,7 @@ func Comparable(r report.Run) (compare.Run, error) {
 	return compare.Run{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, Set: r.Set, Params: raw}, err
 }
 
-// Prediction is today's answer key for a recording, from its header alone.
+// PredictFromHeader computes the current model's prediction from a recording's header.
 func Prediction(h recording.Header) (judge.Prediction, error) {
 	s, in, err := asked(h)
 	if err != nil {
@@ -55,7 +55,7 @@ func Prediction(h recording.Header) (judge.Prediction, error) {
 	return scenario.Predict(s, in)
 }
 
-// asked is what a scenario's model is asked for a recording.
+// modelInput returns a recording's scenario and the input for its model.
 func asked(h recording.Header) (scenario.Scenario, scenario.Input, error) {
 	s, params, err := recorded(h)
 	if err != nil {
@@ -71,8 +71,8 @@ func asked(h recording.Header) (scenario.Scenario, scenario.Input, error) {
 	return s, scenario.Input{Params: params, Versions: h.ModelVersions(), On: on, Guards: h.Guards}, nil
 }
 
-// changed lists the parameters of a recording that are not at today's defaults,
-// none where they cannot be read.
+// changedParams lists a recording's parameters that differ from the current defaults. It returns
+// nil if they cannot be decoded.
 func changed(h recording.Header) []string {
 	s, params, err := recorded(h)
 	if err != nil {
@@ -81,7 +81,7 @@ func changed(h recording.Header) []string {
 	return scenario.Changed(s.Defaults(), params)
 }
 
-// turns are the parameters on which it hangs whether a recording's guards are safe.
+// decisiveParams returns the parameters that can flip a guard's result.
 func turns(h recording.Header, now judge.Prediction) []judge.Turn {
 	s, in, err := asked(h)
 	if err != nil {
@@ -90,9 +90,9 @@ func turns(h recording.Header, now judge.Prediction) []judge.Turn {
 	return scenario.Turns(s, in, now)
 }
 
-// Judge judges the recording in a run directory. It is the only way to a
-// verdict: the run itself uses it too, so judging again gives the same bytes.
-// Errors are those of the recording (cut, edited, wrong format) and of models.
+// Judge evaluates the recording in a run directory. Live runs get their verdict the same way, so
+// judging again gives identical output. It fails if the recording is truncated, edited or in the
+// wrong format, or if the model fails.
 func Judge(dir RunDir, predict Predict) (report.Run, error) {
 	f, err := dir.openRecording()
 	if err != nil {
@@ -132,13 +132,12 @@ func judgeStream(in io.Reader, predict Predict) (report.Run, error) {
 	}
 	return report.Run{
 		Header: r.Header, Verdict: verdict, Changed: changed(r.Header), Prediction: prediction, Set: set,
-		Turns: sync.OnceValue(func() []judge.Turn { return turns(r.Header, prediction) }), // a page and a text want them
+		Turns: sync.OnceValue(func() []judge.Turn { return turns(r.Header, prediction) }), // both the HTML and the text report use it
 	}, nil
 }
 
-// WriteReports writes verdict.json, junit.xml and report.html, in that order:
-// where space ends, the verdict is what is there. No file is ever half written,
-// and a run with a verdict.json has come to its end.
+// WriteReports atomically writes verdict.json, junit.xml and report.html. The verdict comes first,
+// so that it exists even if the disk fills up. A run with a verdict.json is finished.
 func WriteReports(dir RunDir, run report.Run) error {
 	for _, file := range []struct {
 		name   string

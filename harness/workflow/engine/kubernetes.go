@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// kubernetes is the control plane of a run whose script replaces parts of it.
+// kubernetesUpgrader lets a script replace control plane components with other versions.
 type kubernetes struct {
 	run     *run
 	cluster cluster.ComponentReplacer
@@ -17,7 +17,7 @@ type kubernetes struct {
 
 var _ driver.Kubernetes = (*kubernetes)(nil)
 
-// newKubernetes is nil where the script leaves the control plane as it is.
+// newKubernetes returns nil if the script does not upgrade Kubernetes.
 func (r *run) newKubernetes() (driver.Kubernetes, error) {
 	if !r.upgrades(scenario.Kubernetes) {
 		return nil, nil

@@ -20,23 +20,22 @@ import (
 )
 
 const (
-	// askedName is the ReplicationController that the controller manager is asked by. No
-	// scenario has one, and with no replicas it makes nothing.
+	// livenessObjectName names the ReplicationController used to probe the controller manager. No
+	// scenario uses that kind, and with zero replicas it creates no pods.
 	askedName = "reckon-sign-of-life"
-	// askInterval is between two questions. It is also about what a quiet period takes
-	// longer than it was to.
+	// livenessInterval is the time between probes. Quiet periods are extended by about this much.
 	askInterval = 500 * time.Millisecond
 )
 
-// podRuns measures nothing: its ticks are late while the pod stands still. They are well within
-// the 100 ms by which the kernel hands out a limit on CPU.
+// podPauseSampler produces no samples. Its ticks arrive late when Reckon's own pod is throttled or
+// paused. The interval is well below the kernel's 100 ms CPU quota period.
 var podRuns = recorder.Sampler{
 	Name: recording.PodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) { return nil, nil },
 }
 
-// managerLives asks the controller manager for signs of life: it must observe each change
-// of an object, which takes a write and a watch of the API server, a commit of etcd, and
-// a queue of the controller manager that moves.
+// newManagerLivenessSampler returns a sampler that checks that the controller manager observes
+// changes to an object. That requires a working API server write and watch, an etcd commit and a
+// moving work queue.
 func managerLives(config *rest.Config, namespace string) (recorder.Sampler, error) {
 	kube, err := clientset.NewForConfig(config)
 	if err != nil {
@@ -46,7 +45,7 @@ func managerLives(config *rest.Config, namespace string) (recorder.Sampler, erro
 	return recorder.Sampler{Name: cluster.ControllerManager, Interval: askInterval, Sample: q.ask}, nil
 }
 
-// questions are changes of an object that the controller manager has to observe.
+// livenessProbe repeatedly changes an object that the controller manager must observe.
 type questions struct {
 	of             typedcore.ReplicationControllerInterface
 	asked, answers int
@@ -55,7 +54,7 @@ type questions struct {
 
 var errUnanswered = errors.New("the controller manager has not observed a new object yet")
 
-// ask changes the object. What comes back tells whether an earlier change was observed.
+// probe patches the object and returns a sample if an earlier change has been observed.
 func (q *questions) ask(ctx context.Context) ([]recording.Sample, error) {
 	if q.asked == 0 {
 		if _, err := q.of.Create(ctx, question(), metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
@@ -69,7 +68,7 @@ func (q *questions) ask(ctx context.Context) ([]recording.Sample, error) {
 	case err != nil:
 		return nil, err
 	case now.Status.ObservedGeneration == 0:
-		return nil, errUnanswered // or the script could begin without a sign of life
+		return nil, errUnanswered // keeps the script from starting before the first success
 	case now.Status.ObservedGeneration == q.observed:
 		return nil, nil
 	}

@@ -26,33 +26,32 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// podSite runs components as pods of the cluster: what is cluster-wide once, for
-// all runs on it, and a controller of its own for each run, which looks after the
-// run's namespace only.
+// podRuntime runs components as pods. Cluster-wide components are installed once. Each run gets its
+// own controller, which watches only the run's namespace.
 type podSite struct {
 	run    *run
 	client *incluster.Client
 	images map[string]toolchain.Image // by component
-	mesh   *controlPlane              // nil where the script does not decide over istiod
+	mesh   *controlPlane              // nil unless the script controls istiod
 
-	watching context.Context // ends with end
+	watching context.Context // canceled by end
 	stop     context.CancelFunc
 	logs     sync.WaitGroup
 }
 
 var _ site = (*podSite)(nil)
 
-// userOf is who a component's program runs as in a pod, if it does. Ours is nobody.
+// userOf returns the user ID for a component's pod, or false if it does not run as a pod.
 func userOf(component string) (string, bool) {
 	users := map[string]string{scenario.ArgoRollouts: argorollouts.User, scenario.Istiod: istio.User, trafficProgram: "65532"}
 	user, ok := users[component]
 	return user, ok
 }
 
-// equipTimeout is far beyond what installing Istio takes on a busy machine.
+// clusterSetupTimeout is much longer than installing Istio takes on a busy machine.
 const equipTimeout = 4 * time.Minute
 
-// equip loads the images and installs Istio and the CRDs.
+// setUpCluster loads the images and installs Istio and the CRDs.
 func (s *podSite) equip(ctx context.Context, c cluster.Cluster) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, equipTimeout, fmt.Errorf("not equipped within %s", equipTimeout))
 	defer cancel()
@@ -91,8 +90,8 @@ func (s *podSite) installIstio(ctx context.Context, c cluster.Cluster) error {
 	return err
 }
 
-// load finds the images that the cell's components run as, once in a run: one that
-// equips a cluster needs them before its own components do.
+// load resolves the images of the cell's components once per run. Both setUpCluster and install
+// need them.
 func (s *podSite) load(ctx context.Context) error {
 	if s.images != nil {
 		return nil
@@ -120,7 +119,7 @@ func (s *podSite) install(ctx context.Context) (err error) {
 	return err
 }
 
-// start keeps an eye on istiod and starts the run's own controller.
+// start begins monitoring istiod and starts the run's controller.
 func (s *podSite) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	s.watching, s.stop = context.WithCancel(ctx)
 	if err := s.istiod(fail, rec); err != nil {
@@ -135,7 +134,8 @@ func (s *podSite) start(ctx context.Context, fail context.CancelCauseFunc, rec *
 	return nil
 }
 
-// istiod is in the script's hands, or an eye is kept on it.
+// istiod hands control of istiod to the script if the scenario needs it. Otherwise it only monitors
+// istiod.
 func (s *podSite) istiod(fail context.CancelCauseFunc, rec *recorder.Recorder) (err error) {
 	if s.run.scripted() {
 		s.mesh, err = s.controlPlane(fail, rec)
@@ -144,7 +144,7 @@ func (s *podSite) istiod(fail context.CancelCauseFunc, rec *recorder.Recorder) (
 	return s.watchIstiod(rec)
 }
 
-// controlPlane is the istiod that is installed, and proxies in pods.
+// controlPlane returns a controlPlane for the installed istiod, with proxies in pods.
 func (s *podSite) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	config := r.cluster.RESTConfig()
@@ -178,19 +178,19 @@ func (s *podSite) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recor
 	return &controlPlane{proxies: all, pulse: pulse, istiods: held}, nil
 }
 
-// throttleInterval is about half of that at which kubelets read cgroups (10 s,
+// throttleInterval is half the interval at which kubelets read cgroups (10 s,
 // pkg/kubelet/cadvisor/cadvisor_linux.go, v1.37.2).
 const throttleInterval = 5 * time.Second
 
-// sampleThrottling samples what the cgroups of istiod's containers say of periods
-// and of those in which they were throttled, as kubelets read it (cpu.stat).
+// sampleThrottling samples the total and throttled CFS periods (cpu.stat) of istiod's containers
+// from each kubelet.
 func (s *podSite) sampleThrottling(rec *recorder.Recorder) error {
 	nodes, err := s.client.Kube.CoreV1().Nodes().List(s.watching, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
 	for _, node := range nodes.Items {
-		machine(rec, int(node.Status.Capacity.Cpu().Value())) // the same of each: nodes are containers of one
+		machine(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
 		go rec.Sample(s.watching, recorder.Metrics("cgroups/"+node.Name, throttleInterval, recorder.Page{
 			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUse}, Only: map[string]string{"namespace": istio.Namespace},
@@ -200,7 +200,7 @@ func (s *podSite) sampleThrottling(rec *recorder.Recorder) error {
 	return nil
 }
 
-// chart has the charts and the image of a version of istiod, which every node has.
+// chart sets the charts and image of an istiod version in c. The image is on every node.
 func (s *podSite) chart(_ context.Context, version string, c *istio.Config) error {
 	part, err := s.run.istiodPart(version)
 	if err != nil {
@@ -210,9 +210,8 @@ func (s *podSite) chart(_ context.Context, version string, c *istio.Config) erro
 	return nil
 }
 
-// watchIstiod records what becomes of istiod. Its end is not that of the run:
-// clients keep the routes that they have, and what it does not deliver meanwhile
-// is a gap in what the client of the traffic sees.
+// watchIstiod records why an istiod pod ends. That does not fail the run: clients keep their
+// routes, and missed updates appear as a gap in the traffic records.
 func (s *podSite) watchIstiod(rec *recorder.Recorder) error {
 	if !s.run.has(scenario.Istiod) {
 		return nil
@@ -238,8 +237,8 @@ func (s *podSite) watchIstiod(rec *recorder.Recorder) error {
 	return nil
 }
 
-// controllers is the namespace of the run's controller: what the run records is
-// its workload.
+// controllers returns the controller's namespace. It is separate from the recorded workload
+// namespace.
 func (s *podSite) controllers() string { return s.run.namespace + "-controller" }
 
 func (s *podSite) controller(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
@@ -261,13 +260,13 @@ func (s *podSite) controller(ctx context.Context, fail context.CancelCauseFunc, 
 	return nil
 }
 
-// follow records what is worth it of a container's log until end, and keeps all of it
-// as a file.
+// follow copies a container's log to a file until end is called, and records the lines for which
+// worth returns true.
 func (s *podSite) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string, of incluster.Container, worth func(line string) bool) {
 	line := rec.LogLine(component)
 	file, err := os.Create(filepath.Join(s.run.dir.File(LogDir), component+".log"))
 	if err != nil {
-		file = nil // a full disk: the recording will say so
+		file = nil // the recording reports a full disk
 	}
 	s.logs.Go(func() {
 		defer file.Close()
@@ -288,12 +287,12 @@ func (s *podSite) end() {
 		s.stop()
 	}
 	if s.mesh != nil {
-		_ = s.mesh.close(context.Background()) // nothing is told of it any more
+		_ = s.mesh.close(context.Background()) // errors can no longer be reported
 	}
 	s.logs.Wait()
 }
 
-// furnish gives the script the program of its pods, and a client for them.
+// configureDriver gives the script the workload image, the control plane and a load generator.
 func (s *podSite) furnish(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Stage) {
 	st.Image = s.images[trafficProgram].Ref
 	if s.mesh != nil {
@@ -302,8 +301,8 @@ func (s *podSite) furnish(ctx context.Context, fail context.CancelCauseFunc, rec
 	st.Traffic = &sender{run: s.run, client: s.client, image: st.Image, rec: rec, ctx: ctx, fail: fail}
 }
 
-// leave removes the run's namespaces, and waits until they are gone: what still
-// ends would take its time from the next run.
+// cleanUp deletes the run's namespaces and waits until they are gone, so that terminating pods do
+// not slow down the next run.
 func (s *podSite) leave(ctx context.Context) error {
 	if s.client == nil {
 		return nil
@@ -327,5 +326,5 @@ func (s *podSite) leave(ctx context.Context) error {
 	return nil
 }
 
-// goneInterval is between two looks at what goes.
+// deletionPollInterval is how often cleanUp checks whether a namespace is gone.
 const goneInterval = 200 * time.Millisecond

@@ -12,12 +12,11 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// processSite runs components as processes on this machine, on behalf of a
-// cluster whose pods are simulated.
+// processRuntime runs components as local processes for a cluster with simulated pods.
 type processSite struct {
 	run  *run
-	mesh *controlPlane // nil where the script does not decide over istiod
-	// releases is the controller, nil where the script leaves it alone.
+	mesh *controlPlane // nil unless the script controls istiod
+	// releases is nil unless the script upgrades Argo Rollouts.
 	releases *releases
 }
 
@@ -74,27 +73,29 @@ func (s *processSite) start(ctx context.Context, fail context.CancelCauseFunc, r
 	return nil
 }
 
-// metricsOf samples a controller.
+// metricsOf returns a sampler for a controller's metrics.
 func metricsOf(c *argorollouts.Controller) recorder.Sampler {
 	return rolloutsMetrics(recorder.Page{URL: c.MetricsURL})
 }
 
-// rolloutsMetrics samples the page of a controller, which only one that runs serves.
+// rolloutsMetrics returns a sampler for a controller's metrics page. A response also proves that
+// the controller is alive.
 func rolloutsMetrics(page recorder.Page) recorder.Sampler {
 	page.Prefixes = controllerMetrics
 	return recorder.Answers(argorollouts.Name, recorder.Metrics(argorollouts.Name, sampleInterval, page))
 }
 
-// controllerMetrics are the prefixes of what is sampled of the controller.
+// controllerMetrics lists the prefixes of the controller metrics to sample.
 var controllerMetrics = []string{"rollout", "controller_clientset", "workqueue_depth", "process_"}
 
-// which of several controllers one is; the zero value is the only one.
+// controllerInstance identifies one of several controllers. Use the zero value if there is only
+// one.
 type which struct {
 	number int
 	elects bool
 }
 
-// process is its number in recordings, 0 where one runs at a time.
+// process returns the controller's number in recordings, or 0 without leader election.
 func (w which) process() int {
 	if !w.elects {
 		return 0
@@ -133,7 +134,8 @@ func (s *processSite) host() (cluster.Host, error) {
 	return nil, fmt.Errorf("provider %s cannot run controllers as processes", s.run.cell.Provider)
 }
 
-// controlPlane is istiod and the proxies as processes, none of which is there yet.
+// controlPlane returns a controlPlane that runs istiod and the proxies as processes. It starts
+// nothing.
 func (s *processSite) controlPlane(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	host, err := s.host()
@@ -160,7 +162,7 @@ func (s *processSite) controlPlane(ctx context.Context, fail context.CancelCause
 	})}, nil
 }
 
-// end ends istiod and the proxies. Others end with the cluster.
+// end stops istiod and the proxies. Other processes stop with the cluster.
 func (s *processSite) end() {
 	if s.releases != nil {
 		s.releases.unwatch()
@@ -170,7 +172,7 @@ func (s *processSite) end() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	_ = s.mesh.close(ctx) // what does not end, ends with the cluster, or keeps it from its end
+	_ = s.mesh.close(ctx) // the cluster's teardown stops or reports what remains
 }
 
 func (s *processSite) furnish(_ context.Context, _ context.CancelCauseFunc, _ *recorder.Recorder, st *driver.Stage) {
@@ -182,5 +184,5 @@ func (s *processSite) furnish(_ context.Context, _ context.CancelCauseFunc, _ *r
 	}
 }
 
-// leave has nothing to do: simulated pods cost the next run nothing.
+// cleanUp does nothing, because simulated pods do not slow down the next run.
 func (*processSite) leave(context.Context) error { return nil }

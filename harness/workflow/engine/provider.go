@@ -7,11 +7,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Prepare sees to it, before anything is built or started, that there is what a
-// cluster of containers for the cell is made of.
+// Prepare lets the provider check or fetch the prerequisites of a container cluster, such as its
+// node image. Call it before building or starting anything.
 func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
 	if !cluster.Offered(cell.Provider).Has(cluster.Kubelet) {
-		return nil // made of built parts
+		return nil // other clusters need only built binaries
 	}
 	provider, err := e.Provider(cell, nil)
 	if err != nil {

@@ -25,36 +25,36 @@ import (
 )
 
 const (
-	// admissionLimit is how much later than the last proxy should begin each must have been
-	// admitted once, and beginLimit how much later it may begin.
+	// Timeouts, measured from the last proxy's scheduled start: for every proxy to be admitted
+	// once, and for every proxy to start.
 	admissionLimit = 5 * time.Minute
 	beginLimit     = time.Minute
-	// orderLimit is how long a fleet may take to read what it is told.
+	// commandTimeout limits how long the proxy process may take to read a command.
 	orderLimit = 2 * time.Second
 )
 
-// proxies are the fleet of a run: a process, or pods.
+// proxies manages a run's simulated proxies, which run in a process or in pods.
 type proxies struct {
 	run *run
 	rec *recorder.Recorder
-	// ctx is that of the run; fail ends it.
+	// ctx is the run's context, and fail cancels it.
 	ctx    context.Context
 	fail   context.CancelCauseFunc
 	census *census
 	fleet  fleet
-	spec   *driver.Fleet // nil while there are none
-	total  int           // that were ever told to begin
+	spec   *driver.Fleet // nil while no proxies are running
+	total  int           // proxies requested so far
 }
 
-// fleet is where proxies run.
+// proxyRunner runs the program that simulates proxies.
 type fleet interface {
-	// start starts the program with arguments, and a witness that reads it.
+	// start starts the program with args and makes w read its output.
 	start(ctx context.Context, args []string, w *witness) (*witness, error)
-	// grow lets more proxies begin, numbered from total on.
+	// grow starts more proxies, numbered from total.
 	grow(ctx context.Context, total, more int, over time.Duration) error
-	// end ends all that was started, and returns when its record is complete.
+	// end stops all proxies and waits until their output is recorded.
 	end(ctx context.Context) error
-	// kill ends it at once.
+	// kill stops them immediately.
 	kill(ctx context.Context)
 }
 
@@ -62,7 +62,7 @@ func (r *run) newProxies(ctx context.Context, fail context.CancelCauseFunc, rec 
 	return &proxies{run: r, rec: rec, ctx: ctx, fail: fail, census: newCensus()}
 }
 
-// witness reads a fleet.
+// newReader returns a reader that records and tracks the proxies' connection events.
 func (p *proxies) witness(client string) *witness {
 	w := p.run.newWitness(p.ctx, p.fail, client, func(f recording.Fact) {
 		p.rec.Observe(f)
@@ -72,10 +72,10 @@ func (p *proxies) witness(client string) *witness {
 	return w
 }
 
-// fleetName is the fleet's in its record, and the version that its proxies say they have.
+// fleetName is the proxies' client name in the recording and the version that they report.
 const fleetName = "fleet"
 
-// Connect starts the fleet and waits until each proxy was admitted.
+// Connect starts the proxies and waits until istiod has admitted each of them.
 func (p *proxies) Connect(ctx context.Context, of driver.Fleet) error {
 	if p.spec != nil {
 		return errors.New("proxies are connected already")
@@ -102,7 +102,7 @@ func (p *proxies) Connect(ctx context.Context, of driver.Fleet) error {
 	return w.await(ctx, p.census.reached(p.total, p.total))
 }
 
-// Grow adds proxies and returns when the last has begun.
+// Grow adds proxies and returns when the last one has started.
 func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error {
 	if p.spec == nil {
 		return errors.New("no proxies are connected that could become more")
@@ -142,7 +142,7 @@ func (p *proxies) awaitConnected(ctx context.Context, to []string, limit time.Du
 	}
 }
 
-// Disconnect ends the fleet and waits until its record is complete.
+// Disconnect stops the proxies and waits until all their output is recorded.
 func (p *proxies) Disconnect(ctx context.Context) error {
 	if p.spec == nil {
 		return errors.New("no proxies are connected")
@@ -151,14 +151,14 @@ func (p *proxies) Disconnect(ctx context.Context) error {
 	return p.fleet.end(ctx)
 }
 
-// abandon ends a fleet that the script left, at once.
+// abandon kills proxies that the script left running.
 func (p *proxies) abandon(ctx context.Context) {
 	if p.spec != nil {
 		p.fleet.kill(ctx)
 	}
 }
 
-// fleetProcess is a fleet beside a cluster, which is told which replicas are Ready.
+// fleetProcess runs the proxies in a local process and sends it the list of Ready replicas.
 type fleetProcess struct {
 	host   cluster.Host
 	binary string
@@ -166,12 +166,12 @@ type fleetProcess struct {
 
 	mu      sync.Mutex
 	ready   []istio.Endpoint
-	orders  *os.File // nil while there is no fleet
+	orders  *os.File // nil while the process is not running
 	process *process.Process
 	witness *witness
 }
 
-// setReady is told of the replicas that new connections may choose.
+// setReady updates the replicas that new connections may use.
 func (f *fleetProcess) setReady(all []istio.Endpoint) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -184,7 +184,7 @@ func (f *fleetProcess) setReady(all []istio.Endpoint) {
 	}
 }
 
-// readiness is the order that says who is Ready (see package xdsfleet).
+// readiness returns the command that lists the Ready replicas (see package xdsfleet).
 func (f *fleetProcess) readiness() map[string]any {
 	ready := []string{}
 	for _, e := range f.ready {
@@ -193,16 +193,16 @@ func (f *fleetProcess) readiness() map[string]any {
 	return map[string]any{"ready": ready}
 }
 
-// tell writes an order. Holds the lock.
+// sendCommand writes a command to the process's stdin. The caller holds the lock.
 func (f *fleetProcess) tell(order map[string]any) error {
 	line, err := json.Marshal(order)
 	if err != nil {
 		return err
 	}
-	if err := f.orders.SetWriteDeadline(time.Now().Add(orderLimit)); err != nil { // of the kernel's clock, which no test replaces
+	if err := f.orders.SetWriteDeadline(time.Now().Add(orderLimit)); err != nil { // deadlines need the real clock
 		return err
 	}
-	if _, err := f.orders.Write(append(line, '\n')); err != nil && f.process.Running() { // else its end is told by its witness
+	if _, err := f.orders.Write(append(line, '\n')); err != nil && f.process.Running() { // the reader reports an exit
 		return fmt.Errorf("the fleet of proxies does not read what it is told: %w", err)
 	}
 	return nil
@@ -223,7 +223,7 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *witness) (*w
 	defer f.mu.Unlock()
 	f.process, err = f.host.Supervisor().Start(ctx, process.Spec{
 		Name: "proxies", Path: f.binary, Args: args, LogPath: filepath.Join(f.host.LogDir(), "proxies.log"), Stdin: stdin, Stdout: stdout,
-		// Real ones have processors of their own. Six istiods that start on two cores starve these.
+		// Real proxies have their own CPUs. Six istiods starting on two cores would starve these.
 		Urgent: true,
 	})
 	if err != nil {
@@ -235,7 +235,7 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *witness) (*w
 	return w, f.tell(f.readiness())
 }
 
-// ended is how the process ended.
+// ended waits for the process and returns its exit error.
 func (f *fleetProcess) ended() error {
 	<-f.process.Done()
 	return f.process.Err()
@@ -247,7 +247,7 @@ func (f *fleetProcess) grow(_ context.Context, _, more int, over time.Duration) 
 	return f.tell(map[string]any{"grow": more, "over": over.String()})
 }
 
-// hangUp: the fleet is told nothing any more.
+// closeInput closes the process's stdin and marks its exit as expected.
 func (f *fleetProcess) hangUp() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -269,13 +269,13 @@ func (f *fleetProcess) kill(ctx context.Context) {
 	<-f.witness.done
 }
 
-// fleetPods are fleets in pods of the run's namespace, one more for each growth,
-// for which kube-proxy chooses the replica: that of one node, where all of them are.
+// fleetPods runs the proxies in pods of the run's namespace and adds a pod for each Grow call. All
+// pods run on one node, so a single kube-proxy chooses their istiod replica.
 type fleetPods struct {
 	proxies *proxies
 	client  *incluster.Client
 	image   string
-	// follow records what kube-proxy says in its log.
+	// follow records kube-proxy's log.
 	follow func(of incluster.Container)
 
 	args []string
@@ -302,11 +302,11 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *witness) (*witn
 	return w, nil
 }
 
-// scheduleLimit is far beyond what a scheduler takes on a busy machine.
+// scheduleLimit is much longer than scheduling takes on a busy machine.
 const scheduleLimit = time.Minute
 
-// kubeProxy is the container of the one that leads the proxies, under the names that
-// kubeadm gives it (cmd/kubeadm/app/phases/addons/proxy/manifests.go:77, v1.37.2).
+// kubeProxy finds the kube-proxy container on the proxies' node by kubeadm's names
+// (cmd/kubeadm/app/phases/addons/proxy/manifests.go:77, v1.37.2).
 func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) {
 	pods, err := f.client.Kube.CoreV1().Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", FieldSelector: "spec.nodeName=" + f.node})
 	if err != nil {
@@ -320,7 +320,7 @@ func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) 
 
 func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w *witness) (*witness, error) {
 	pod := f.proxies.run.clientPod("proxies-"+name, name, f.image, args)
-	pod.Spec.NodeName = f.node // of the first, for those that come later
+	pod.Spec.NodeName = f.node // later pods join the first pod's node
 	p, err := startPod(ctx, f.client, pod, w)
 	if err != nil {
 		return nil, err
@@ -329,8 +329,8 @@ func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w 
 	return w, nil
 }
 
-// grow starts another fleet, whose arguments come after those of the first. Those
-// that join begin a whole life, as in the first.
+// grow starts another pod with the first pod's arguments plus overrides. The new proxies start with
+// a full connection lifetime.
 func (f *fleetPods) grow(ctx context.Context, total, more int, over time.Duration) error {
 	name := fleetName + "-" + strconv.Itoa(len(f.pods))
 	args := append(f.args[:len(f.args):len(f.args)], "-client="+name, "-first="+strconv.Itoa(total), "-proxies="+strconv.Itoa(more), "-over="+over.String(), "-together=true")
@@ -346,5 +346,5 @@ func (f *fleetPods) end(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// kill has nothing to do: pods end with their namespace or cluster.
+// kill does nothing, because the pods are deleted with their namespace or cluster.
 func (f *fleetPods) kill(context.Context) {}

@@ -15,12 +15,11 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// sentSeries counts every answer that istiod sends, asked for or not
+// sentSeries counts every xDS response that istiod sends, requested or pushed
 // (pilot/pkg/xds/monitoring.go, pilot_xds_pushes, istio 1.31).
 const sentSeries = "pilot_xds_pushes"
 
-// pulse is since when each replica of istiod has sent nothing, as far as its metrics
-// were looked at.
+// pushMonitor uses sampled metrics to track how long each istiod replica has sent nothing.
 type pulse struct {
 	clock clock.PassiveClock
 
@@ -29,15 +28,14 @@ type pulse struct {
 	changed  chan struct{}
 }
 
-// silence is a time for which a replica has sent nothing: from the look that first
-// did not show anything new to the latest one.
+// quietPeriod spans the samples in which a replica has sent nothing new.
 type silence struct{ from, to time.Time }
 
 func newPulse(c clock.PassiveClock) *pulse {
 	return &pulse{clock: c, replicas: map[string]*silence{}, changed: make(chan struct{})}
 }
 
-// watch is a sampler of a replica's metrics that is looked at too, until ctx ends.
+// watch wraps a replica's metrics sampler so that it also updates the monitor, until ctx ends.
 func (p *pulse) watch(ctx context.Context, replica string, s recorder.Sampler) recorder.Sampler {
 	context.AfterFunc(ctx, func() { p.forget(replica) })
 	sample := s.Sample
@@ -71,14 +69,14 @@ func (p *pulse) forget(replica string) {
 	p.wake()
 }
 
-// wake wakes those who wait. Holds the lock.
+// wake wakes all waiters. The caller holds the lock.
 func (p *pulse) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
-// quiet says whether every replica has sent nothing for so long since then, and there
-// is one at all. What it returns beside is closed when that may have changed.
+// quiet reports whether there are replicas and none has sent anything for the duration long,
+// counted from since. The channel is closed when the result may have changed.
 func (p *pulse) quiet(since time.Time, long time.Duration) (bool, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +92,7 @@ func (p *pulse) quiet(since time.Time, long time.Duration) (bool, <-chan struct{
 	return len(p.replicas) > 0, p.changed
 }
 
-// AwaitQuiet waits until no replica has sent anything for so long from now on.
+// AwaitQuiet waits, for at most limit, until no replica has sent anything for the duration long.
 func (p *pulse) AwaitQuiet(ctx context.Context, long, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
 	defer cancel()

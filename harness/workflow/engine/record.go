@@ -28,7 +28,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// What every run records in its namespace.
+// workloadResources are recorded in every run.
 var workloads = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Group: "apps", Version: "v1", Resource: "replicasets"},
@@ -41,7 +41,7 @@ var workloads = []schema.GroupVersionResource{
 	{Group: "autoscaling", Version: "v2", Resource: "horizontalpodautoscalers"},
 }
 
-// What a run with Argo Rollouts records beside that.
+// rolloutsResources are also recorded in runs with Argo Rollouts.
 var rollouts = []schema.GroupVersionResource{
 	v1alpha1.RolloutGVR,
 	v1alpha1.AnalysisRunGVR,
@@ -49,20 +49,20 @@ var rollouts = []schema.GroupVersionResource{
 	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
 }
 
-// What a run with several versions of it records beside that.
+// rolloutsUpgradeResources are also recorded in runs that upgrade Argo Rollouts.
 var upgraded = []schema.GroupVersionResource{
 	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 }
 
-// What a run with several versions of Kubernetes records beside workloads.
+// kubernetesUpgradeResources are also recorded in runs that upgrade Kubernetes.
 var handedOver = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "daemonsets"},
 	{Group: "batch", Version: "v1", Resource: "jobs"},
 	{Group: "batch", Version: "v1", Resource: "cronjobs"},
 }
 
-// meshes are what a run records of istiod where it is made of pods and the script
-// decides over it.
+// istiodResources are recorded in Istio's namespace if istiod runs as pods and the script controls
+// it.
 var meshes = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Version: "v1", Resource: "pods"},
@@ -70,8 +70,8 @@ var meshes = []schema.GroupVersionResource{
 	{Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
 }
 
-// resources are what the run records: its namespace, or every one where the script
-// makes some, and in a cluster of its own also events and leases of the whole cluster.
+// resources returns the resources to record. It uses the run's namespace, or all namespaces for a
+// cluster-wide scenario. On a dedicated cluster, Events and Leases are recorded in all namespaces.
 func (r *run) resources() []recorder.Resource {
 	kinds := slices.Clone(workloads)
 	if r.has(scenario.ArgoRollouts) {
@@ -106,35 +106,34 @@ func (r *run) resources() []recorder.Resource {
 	)
 }
 
-// replaces says whether the script puts other versions in the place of Argo Rollouts.
+// upgradesRollouts reports whether the script changes the version of Argo Rollouts.
 func (r *run) replaces() bool { return r.upgrades(scenario.ArgoRollouts) }
 
-// upgrades says whether the script puts other versions in the place of a component.
+// upgrades reports whether the script changes the version of a component.
 func (r *run) upgrades(component string) bool {
 	u, ok := r.scenario.(scenario.Upgrader)
 	return ok && u.Releases(r.params)[component] != nil
 }
 
-// has says whether a component is under test.
+// has reports whether a component is under test.
 func (r *run) has(component string) bool {
 	return slices.Contains(r.scenario.Components(r.on), component)
 }
 
-// Limits of the engine's own waiting.
+// Timeouts and intervals of the engine.
 const (
-	installTimeout = 3 * time.Minute // seconds where the machine does nothing else
+	installTimeout = 3 * time.Minute // takes seconds on an idle machine
 	startTimeout   = 60 * time.Second
 	stopTimeout    = 15 * time.Second
 	leaveTimeout   = 60 * time.Second
 	collectTimeout = 30 * time.Second
 	sampleInterval = time.Second
-	// noticeTime is how long the death of a process may be noticed after the
-	// errors that follow from it.
+	// exitNoticeDelay is how long a process's exit may be noticed after the errors that it causes.
 	noticeTime = 500 * time.Millisecond
 )
 
-// record installs the components, records while the script plays, and closes
-// the recording. What goes wrong with the environment is recorded as a fault.
+// record installs the components, records while the script runs, and closes the recording.
+// Environment failures are recorded as faults.
 func (r *run) record(ctx context.Context) error {
 	f, err := os.Create(r.dir.File(RecordingFile))
 	if err != nil {
@@ -150,7 +149,7 @@ func (r *run) record(ctx context.Context) error {
 	defer fail(nil)
 	rec, err := recorder.New(recorder.Config{
 		Writer: w, REST: r.cluster.RESTConfig(), Resources: r.resources(), Clock: r.engine.Clock, Base: r.base,
-		StartTimeout: startTimeout, // a controller manager that has just begun may take a while to observe anything
+		StartTimeout: startTimeout, // a new controller manager can be slow to respond
 		OnFault:      func(err error) { fail(err) },
 	})
 	if err != nil {
@@ -160,9 +159,8 @@ func (r *run) record(ctx context.Context) error {
 	return r.close(ctx, playErr, rec, w, f)
 }
 
-// close ends the recording, down to the disk: a verdict must not outlive what it
-// rests on. What kept the script from its end, an abort from outside too, is a fault
-// and goes into the recording.
+// close finishes the recording and syncs it to disk, so that a verdict never exists without its
+// recording. Any error or abort that stopped the script is recorded as a fault.
 func (r *run) close(ctx context.Context, playErr error, rec *recorder.Recorder, w *recording.Writer, f *os.File) error {
 	if playErr != nil {
 		if r.aborted = context.Cause(ctx); r.aborted != nil {
@@ -184,7 +182,7 @@ func (r *run) close(ctx context.Context, playErr error, rec *recorder.Recorder, 
 	return nil
 }
 
-// partFault is a fault with the name of the part that failed.
+// componentFault is an error with the name of the component that failed.
 type partFault struct {
 	part string
 	err  error
@@ -193,8 +191,8 @@ type partFault struct {
 func (e *partFault) Error() string { return e.part + ": " + e.err.Error() }
 func (e *partFault) Unwrap() error { return e.err }
 
-// faultOf names the part. The cluster's logs are gone when somebody reads of
-// them; their copies are in the run directory.
+// faultOf returns the failed component and the error text. It rewrites log paths to the copies in
+// the run directory, because the cluster's logs are deleted.
 func (r *run) faultOf(err error) (what, detail string) {
 	what, detail = "run", err.Error()
 	if p, ok := errors.AsType[*partFault](err); ok {
@@ -206,7 +204,7 @@ func (r *run) faultOf(err error) (what, detail string) {
 	return what, detail
 }
 
-// perform starts the components and the recorder, and plays the script.
+// execute starts the components and the recorder, and runs the script.
 func (r *run) perform(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	go watchPart(ctx, fail, "cluster", r.cluster)
 	if err := r.prepare(ctx); err != nil {
@@ -238,8 +236,8 @@ func (r *run) perform(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	return context.Cause(ctx)
 }
 
-// cause prefers the reason for which the context was ended, such as a
-// controller that died, to the error that followed from it.
+// cause returns the context's cancellation cause, such as a crashed controller, in preference to
+// the follow-up error err.
 func (r *run) cause(ctx context.Context, err error) error {
 	select {
 	case <-ctx.Done():
@@ -249,7 +247,7 @@ func (r *run) cause(ctx context.Context, err error) error {
 	}
 }
 
-// prepare installs what the components need and makes the namespace.
+// prepare installs the components' prerequisites and creates the namespace.
 func (r *run) prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
@@ -263,14 +261,13 @@ func (r *run) prepare(ctx context.Context) error {
 	return c.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}})
 }
 
-// part is what a run cannot do without: a process, or the cluster as a whole.
+// part is a process or cluster that a run depends on.
 type part interface {
 	Done() <-chan struct{}
 	Err() error
 }
 
-// watchPart ends the run when a part of it ends by itself. An end that was
-// asked for is no error of the part.
+// watchPart fails the run if p exits unexpectedly.
 func watchPart(ctx context.Context, fail context.CancelCauseFunc, name string, p part) {
 	select {
 	case <-ctx.Done():
@@ -281,7 +278,7 @@ func watchPart(ctx context.Context, fail context.CancelCauseFunc, name string, p
 	}
 }
 
-// script plays the scenario's script with the readiness of pods in its hands.
+// script builds the driver and runs the scenario's script.
 func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	config := r.cluster.RESTConfig()
 	config.Wrap(rec.RecordCalls)
@@ -315,12 +312,13 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	return disturber.wait(err)
 }
 
-// readiness decides over pods where scripts do, until stop returns; nil elsewhere.
+// readiness starts controlling pod readiness. It returns nil if the cluster does not support that.
+// After canceling ctx, call stop to wait for it.
 func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c client.Client) (_ *driver.Readiness, stop func(), err error) {
 	if !r.on.Has(cluster.ScriptedReadiness) {
 		return nil, func() {}, nil
 	}
-	pods, err := clientset.NewForConfig(r.cluster.RESTConfig()) // calls of this are not the script's
+	pods, err := clientset.NewForConfig(r.cluster.RESTConfig()) // not recorded as script calls
 	if err != nil {
 		return nil, nil, err
 	}
@@ -334,8 +332,8 @@ func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc, c cli
 	return readiness, func() { <-done }, nil
 }
 
-// NewClient is e2e-framework's client with the types that scripts use. Rate
-// limits are off: a script must not be slower than what it drills.
+// NewClient returns an e2e-framework client for the types that scripts use. Rate limiting is off,
+// so that a script is not slower than the controller under test.
 func NewClient(config *rest.Config) (client.Client, error) {
 	config.QPS = -1
 	scheme := runtime.NewScheme()

@@ -13,29 +13,28 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// releases is the Argo Rollouts controller of a run whose script puts one release
-// after the other in its place, or beside it. The first one is the environment, and its
-// end by itself a fault; what becomes of the others is what the run is to find out.
+// rolloutsUpgrader lets a script run several Argo Rollouts releases, in sequence or side by side.
+// If the first controller crashes, the run is invalid. A crash of a later one is a test result.
 type releases struct {
 	site *processSite
 	rec  *recorder.Recorder
 
-	// running are those that were started and not stopped, in the order of their start.
+	// running lists the controllers that were started and not stopped, oldest first.
 	running []*release
-	// started is how many there ever were.
+	// started counts all controllers ever started.
 	started int
 }
 
-// release is one that runs, or ended by itself.
+// runningController is a controller that has not been stopped. It may have crashed.
 type release struct {
 	*argorollouts.Controller
-	// unwatch ends the sampling of its metrics.
+	// unwatch stops sampling its metrics.
 	unwatch context.CancelFunc
 }
 
 var _ driver.Controller = (*releases)(nil)
 
-// elects says whether several controllers may run at a time.
+// usesLeaderElection reports whether several controllers may run at once.
 func (r *run) elects() bool {
 	e, ok := r.scenario.(scenario.Elector)
 	return ok && e.Elects(r.params)
@@ -62,7 +61,7 @@ func (c *releases) start(ctx context.Context, version string) error {
 	return nil
 }
 
-// unwatch ends the sampling.
+// unwatch stops sampling all controllers.
 func (c *releases) unwatch() {
 	for _, r := range c.running {
 		r.unwatch()
@@ -77,7 +76,7 @@ func (c *releases) Kill(ctx context.Context) error {
 	return c.end(func(p *process.Process) error { return p.Kill(ctx) })
 }
 
-// end ends the first controller that runs, if one does.
+// end stops the oldest running controller, if there is one.
 func (c *releases) end(how func(*process.Process) error) error {
 	if len(c.running) == 0 {
 		return nil

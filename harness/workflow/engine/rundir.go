@@ -38,17 +38,17 @@ const (
 	MaxFileSize = bounded.GiB
 )
 
-// TimeFormat begins the names of directories, in UTC, so that they sort by time.
+// TimeFormat is the UTC timestamp prefix of directory names, which makes them sort by time.
 const TimeFormat = "20060102T150405Z"
 
 // RunDir is the directory of one run.
 type RunDir string
 
-// File is the path of a file in the directory.
+// File returns the path of a file in the directory.
 func (d RunDir) File(name string) string { return filepath.Join(string(d), name) }
 
-// openRecording opens the run's recording. Away from a checkout, some of results/baselines
-// are in the program.
+// openRecording opens the run's recording. If it is missing, it falls back to the baselines that
+// are embedded in the binary.
 func (d RunDir) openRecording() (fs.File, error) {
 	f, err := bounded.Open(d.File(RecordingFile), MaxFileSize)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -60,20 +60,19 @@ func (d RunDir) openRecording() (fs.File, error) {
 	return nil, err
 }
 
-// RunsDir holds the directories of runs below that of the results.
+// RunsDir is the subdirectory of the results directory that holds run directories.
 const RunsDir = "runs"
 
-// RunPlan is plan.json: what a run is one repetition of.
+// RunPlan is the content of plan.json: a run's cell and repetition number.
 type RunPlan struct {
-	// Campaign is the id of the campaign that the run belongs to, if it does.
+	// Campaign is the ID of the run's campaign, if any.
 	Campaign   string `json:"campaign,omitempty"`
 	Repetition int    `json:"repetition"`
 	plan.Cell
 }
 
-// NewRunDir makes results/runs/<utc>-<drill>-<cell>-<n>. Two runs that begin in
-// the same second get different directories. plan.json is written at once, so
-// that even a run that dies says what it was.
+// NewRunDir creates results/runs/<utc>-<drill>-<cell>-<n>, with a suffix if that name exists. It
+// writes plan.json immediately, so that a crashed run can still be identified.
 func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 	runs := filepath.Join(results, RunsDir)
 	if err := os.MkdirAll(runs, 0o755); err != nil {
@@ -97,7 +96,7 @@ func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 	}
 }
 
-// slug keeps run directories readable: the drill, then what tells the cell apart.
+// slug returns the drill and cell part of a run directory's name.
 func slug(c plan.Cell) string {
 	const longest = 120
 	s := c.Slug()
@@ -188,8 +187,8 @@ func (d RunDir) Plan() (RunPlan, error) {
 	return p, nil
 }
 
-// LinkLatest points results/runs/latest to the directory. The link is replaced
-// in one step, so a second run beside this one never sees it missing.
+// LinkLatest points the symlink results/runs/latest to the directory. It replaces the link
+// atomically, so a concurrent run never finds it missing.
 func (d RunDir) LinkLatest() error {
 	runs := filepath.Dir(string(d))
 	temp := filepath.Join(runs, fmt.Sprintf(".latest-%d-%s", os.Getpid(), filepath.Base(string(d))))
@@ -203,7 +202,7 @@ func (d RunDir) LinkLatest() error {
 	return nil
 }
 
-// ReadHeader reads what a run directory's recording says of itself, and no more.
+// ReadHeader reads only the header of a run directory's recording.
 func ReadHeader(dir RunDir) (recording.Header, error) {
 	f, err := dir.openRecording()
 	if err != nil {

@@ -8,22 +8,20 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// site is where the components under test run: as processes beside the cluster,
-// or as pods in it.
+// componentRuntime runs the components under test, either as local processes or as pods.
 type site interface {
-	// equip puts into a cluster that just came up what all runs on it share.
+	// setUpCluster installs what all runs share into a new cluster.
 	equip(ctx context.Context, c cluster.Cluster) error
-	// install puts in place what this run's components need before they start.
+	// install creates the prerequisites of this run's components.
 	install(ctx context.Context) error
-	// start starts this run's components, with their logs and metrics going to the
-	// recorder. One that ends by itself fails the run.
+	// start starts this run's components and records their logs and metrics. A component that exits
+	// unexpectedly fails the run.
 	start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error
-	// end stops watching over the components. What they said until then is recorded
-	// when it returns.
+	// end stops monitoring the components. Their output so far is recorded when it returns.
 	end()
-	// furnish completes the stage with what only this kind of cluster has.
+	// configureDriver sets the driver's fields that are specific to this runtime.
 	furnish(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Stage)
-	// leave removes what the run put into a cluster that others go on using.
+	// cleanUp removes the run's objects from a shared cluster.
 	leave(ctx context.Context) error
 }
 

@@ -16,14 +16,13 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// sender sends requests from a pod of its own and records what the pod says
-// became of them.
+// trafficSender sends requests from a load generator pod and records the results.
 type sender struct {
 	run    *run
 	client *incluster.Client
 	image  string
 	rec    *recorder.Recorder
-	// ctx is that of the run; fail ends it.
+	// ctx is the run's context, and fail cancels it.
 	ctx  context.Context
 	fail context.CancelCauseFunc
 
@@ -33,19 +32,19 @@ type sender struct {
 var _ driver.Traffic = (*sender)(nil)
 
 const (
-	// sendingTimeout is how long the client may take to its first request.
+	// sendingTimeout limits the wait for the client's first request.
 	sendingTimeout = 90 * time.Second
-	// logDelay is how late a line of the client's log may come: a follower that was
-	// cut off finds its way back, and what it missed is still there.
+	// logDelay is how late a line of the client's log may arrive. It allows the log stream to
+	// reconnect and catch up.
 	logDelay = 20 * time.Second
-	// endTime is what the client gets to end its requests.
+	// endTime is the client's grace period for finishing its requests.
 	endTime = 10 * time.Second
 )
 
-// errBusy: a run has one client at a time.
+// errBusy is returned by a second Start, because a run has only one client at a time.
 var errBusy = errors.New("requests are being sent already")
 
-// Start makes the client's pod and waits until it sends.
+// Start creates the client's pod and waits for its first request.
 func (s *sender) Start(ctx context.Context, load driver.Load) error {
 	if s.pod != nil {
 		return errBusy
@@ -60,7 +59,7 @@ func (s *sender) Start(ctx context.Context, load driver.Load) error {
 	return s.pod.await(ctx, s.pod.tap.Started())
 }
 
-// Stop ends the client and waits until its record is complete.
+// Stop stops the client and waits until all its output is recorded.
 func (s *sender) Stop(ctx context.Context) error {
 	if s.pod == nil {
 		return errors.New("no requests are being sent")
@@ -68,7 +67,7 @@ func (s *sender) Stop(ctx context.Context) error {
 	return s.pod.end(ctx)
 }
 
-// podOf is the pod that sends the requests.
+// podOf returns the load generator pod for load.
 func (s *sender) podOf(load driver.Load) *corev1.Pod {
 	host := fmt.Sprintf("%s.%s.svc.cluster.local:%d", load.Service, s.run.namespace, load.Port)
 	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate), "--timeout=" + load.Limit.String()}
@@ -80,7 +79,7 @@ func (s *sender) podOf(load driver.Load) *corev1.Pod {
 	return s.run.clientPod("traffic-"+load.Client, load.Client, s.image, args)
 }
 
-// clientPod is a pod of the program of the traffic that is no part of the workload.
+// clientPod returns a pod that runs the traffic program and is not part of the workload.
 func (r *run) clientPod(name, container, image string, args []string) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name, Labels: map[string]string{driver.HarnessLabel: "traffic"}},
@@ -88,7 +87,7 @@ func (r *run) clientPod(name, container, image string, args []string) *corev1.Po
 			RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			TerminationGracePeriodSeconds: new(int64(endTime / time.Second)),
 			Containers: []corev1.Container{{
-				// Its share of a busy node: what it does late it cannot measure.
+				// Reserve CPU, because a starved client cannot measure accurately.
 				Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("400m")}},
 				Name:      container, Image: image, ImagePullPolicy: corev1.PullNever, Args: args,
 				Env: []corev1.EnvVar{

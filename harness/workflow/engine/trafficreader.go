@@ -15,25 +15,24 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// witness is a program of ours that writes down what it sees, and the reading of
-// that into the recording. An end that was not asked for is a fault: what it would
-// have seen is missing.
+// trafficReader copies the output of a traffic program (load generator or simulated proxies) into
+// the recording. If the program exits unexpectedly, data is missing and the run fails.
 type witness struct {
-	// part is the witness in faults, who in sentences.
+	// part names the program in faults, and description names it in error messages.
 	part, who string
 	tap       *traffic.Tap
-	// why says what is known of its end beside its record; nil: nothing.
+	// exitReason, if set, returns more detail on why the program exited.
 	why func() error
-	// ctx is that of the run; fail ends it.
+	// ctx is the run's context, and fail cancels it.
 	ctx  context.Context
 	fail context.CancelCauseFunc
 
-	stopping chan struct{} // closed when the end is asked for
-	done     chan struct{} // closed when the record was read to its end
-	err      error         // of the reading, to be read after done
+	stopping chan struct{} // closed when a stop is requested
+	done     chan struct{} // closed when all output has been read
+	err      error         // the read error; valid after done is closed
 }
 
-// newWitness makes a witness whose record names the client. It is not read yet.
+// newTrafficReader returns a reader that labels its records with client. Call read to start it.
 func (r *run) newWitness(ctx context.Context, fail context.CancelCauseFunc, client string, emit func(recording.Fact)) *witness {
 	tap := traffic.NewTap(traffic.TapConfig{Client: client, Base: r.base, Now: r.engine.Clock.Now, Delay: logDelay}, emit)
 	return &witness{
@@ -42,11 +41,11 @@ func (r *run) newWitness(ctx context.Context, fail context.CancelCauseFunc, clie
 	}
 }
 
-// read records what the witness says until there is no more.
+// read records the program's output until EOF.
 func (w *witness) read(lines io.ReadCloser) {
 	defer close(w.done)
 	err := w.tap.Read(lines)
-	_ = lines.Close() // or it would go on for nobody
+	_ = lines.Close() // unblocks the writer
 	if !w.tap.Ended() {
 		w.err = errors.Join(err, w.tap.Close())
 		if w.why != nil {
@@ -61,7 +60,7 @@ func (w *witness) read(lines io.ReadCloser) {
 	}
 }
 
-// await waits for something that the witness sees.
+// await waits until seen is closed, the program exits or ctx ends.
 func (w *witness) await(ctx context.Context, seen <-chan struct{}) error {
 	select {
 	case <-seen:
@@ -73,7 +72,7 @@ func (w *witness) await(ctx context.Context, seen <-chan struct{}) error {
 	}
 }
 
-// ended waits until the record is complete, once the witness was told to end.
+// waitDone waits until all output is recorded. Stop the program first.
 func (w *witness) ended(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not end", w.who))
 	defer cancel()
@@ -85,14 +84,14 @@ func (w *witness) ended(ctx context.Context) error {
 	}
 }
 
-// podWitness is a witness in a pod of the run's namespace, whose log has its record.
+// podReader is a trafficReader for the log of a pod in the run's namespace.
 type podWitness struct {
 	*witness
 	client *incluster.Client
 	pod    *corev1.Pod
 }
 
-// startPod makes the pod, which has one container, and begins to read.
+// startPod creates a single-container pod and starts reading its log.
 func startPod(ctx context.Context, client *incluster.Client, pod *corev1.Pod, w *witness) (*podWitness, error) {
 	p := &podWitness{witness: w, client: client, pod: pod}
 	if _, err := client.Kube.CoreV1().Pods(pod.Namespace).Create(ctx, pod, metav1.CreateOptions{}); err != nil {
@@ -112,7 +111,7 @@ func (p *podWitness) log() io.ReadCloser {
 	return lines
 }
 
-// end ends the witness and waits until its record is complete.
+// end deletes the pod and waits until all its output is recorded.
 func (p *podWitness) end(ctx context.Context) error {
 	close(p.stopping)
 	err := p.client.Kube.CoreV1().Pods(p.pod.Namespace).Delete(ctx, p.pod.Name, metav1.DeleteOptions{})

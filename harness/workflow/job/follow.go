@@ -19,26 +19,26 @@ import (
 )
 
 const (
-	// lookEvery is how often the Job is looked at. Its pods are many: they are when the Job has
-	// changed, and after listEvery at the latest.
+	// The Job is polled every jobPollInterval. Its pods can be many, so they are listed only when
+	// the Job changes or podListInterval has passed.
 	lookEvery = time.Second
 	listEvery = 10 * time.Second
-	// silence is how long a cluster may not answer.
+	// responseTimeout is how long the cluster may be unreachable.
 	silence = 30 * time.Second
 )
 
 var (
-	// ErrLost: the Job may go on, and nobody here sees it.
+	// ErrConnectionLost means that the cluster is unreachable. The Job may still be running.
 	ErrLost = errors.New("the connection is lost")
-	// ErrImage: no pod will ever run the order.
+	// ErrUnusableImage means that no pod can run the work order with this image.
 	ErrImage = errors.New("the image will not do")
 )
 
-// A Listener is told what pods tell, from several goroutines.
+// Listener receives the output of a Job's pods. It must be safe for concurrent use.
 type Listener interface {
-	// Frame gets those of every pod once. A shard that is begun again tells of its runs again.
+	// Frame receives each frame of each pod once. A restarted shard reports its runs again.
 	Frame(Frame)
-	// Say is of what may pass, Complain of what may have cost runs.
+	// Say reports a condition that may be temporary. Complain reports one that may have lost runs.
 	Say(text string)
 	Complain(text string)
 }
@@ -47,17 +47,17 @@ type Listener interface {
 type follower struct {
 	*Job
 	to Listener
-	// followed are pods by name, told what was said already.
+	// followed holds the names of the pods being read, and reported the messages already sent.
 	followed, told map[string]bool
 	readers        sync.WaitGroup
 	giveUp         context.CancelCauseFunc
-	// version is that of the Job when its pods were listed.
+	// version is the Job's resourceVersion when its pods were last listed.
 	version string
 	listed  time.Time
 }
 
-// Follow reads what pods hand out, from the beginning of their logs, until the Job is over or
-// gone. Errors are ErrLost, ErrImage and the cause of the context.
+// Follow reads the pods' logs from the beginning until the Job finishes or is deleted. The error is
+// ErrConnectionLost, ErrUnusableImage or the context's cause.
 func (j *Job) Follow(ctx context.Context, to Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -85,7 +85,8 @@ func (j *Job) Follow(ctx context.Context, to Listener) error {
 	return context.Cause(ctx)
 }
 
-// look says whether the Job is over. While more pods may come, it follows those that are new.
+// poll reports whether the Job has finished. If more is true, it starts reading the logs of new
+// pods.
 func (f *follower) look(ctx context.Context, more bool) (over bool, err error) {
 	asking, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
@@ -134,10 +135,10 @@ func (f *follower) once(tell func(string), text string) {
 	}
 }
 
-// hopeless are reasons for which a kubelet does not start a container, if no other one did.
+// fatalWaitReasons lists the container waiting reasons that are fatal if no pod has started yet.
 var hopeless = []string{"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff", "CreateContainerConfigError"}
 
-// waiting tells why a pod does not start.
+// waiting reports why a pod has not started.
 func (f *follower) waiting(pod *corev1.Pod) {
 	if w := stateOf(pod).Waiting; w != nil && slices.Contains(hopeless, w.Reason) {
 		if len(f.followed) == 0 {
@@ -153,11 +154,11 @@ func (f *follower) waiting(pod *corev1.Pod) {
 	}
 }
 
-// read follows one pod to its end.
+// read follows one pod's log until the pod ends.
 func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 	var log reader
 	for ended := false; ctx.Err() == nil; {
-		// What is lost shows by the numbers of frames, and what comes after a loss is wanted.
+		// Keep reading after a gap. Frame numbers reveal what was lost.
 		err := f.client.FollowLog(ctx, incluster.Container{Namespace: f.Namespace, Pod: pod.Name, Name: container}, func(line string) {
 			if frame, ok := log.read(line); ok {
 				f.to.Frame(frame)
@@ -185,7 +186,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 	}
 }
 
-// ended tells of a pod whose log is not whole.
+// ended reports a terminated pod whose log is incomplete.
 func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	switch end := stateOf(pod).Terminated; {
 	case end.ExitCode == 0:

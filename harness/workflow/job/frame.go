@@ -9,26 +9,26 @@ import (
 	"sync"
 )
 
-// A Frame is one line of a pod's log: a run begins, or it has a result.
+// Frame is one line of a worker pod's log. It announces the start or the result of a run.
 type Frame struct {
-	// Number counts a pod's frames from 1, so that a missing one shows.
+	// Number counts a pod's frames from 1, so that a missing frame can be detected.
 	Number     int    `json:"number"`
 	Cell       string `json:"cell,omitempty"`
 	Repetition int    `json:"repetition,omitempty"`
-	// Recording is the run's file, and Error why there is none.
+	// Recording holds the run's recording file. Error explains why there is none.
 	Recording []byte `json:"recording,omitempty"`
 	Error     string `json:"error,omitempty"`
-	// Last: the pod has no more to tell.
+	// Last marks the pod's final frame.
 	Last bool `json:"last,omitempty"`
 }
 
-// Begins says that the frame has no result yet.
+// IsStart reports whether the frame announces the start of a run rather than a result.
 func (f Frame) Begins() bool { return f.Recording == nil && f.Error == "" }
 
-// mark begins the line of a frame. The SHA-256 of its JSON follows, and then that.
+// framePrefix starts a frame's line. It is followed by the SHA-256 of the JSON, and then the JSON.
 const mark = "reckon/frame/v1 "
 
-// A Writer writes frames to a log, from any goroutine.
+// Writer writes frames to a log. It is safe for concurrent use.
 type Writer struct {
 	Log io.Writer
 
@@ -49,16 +49,16 @@ func (w *Writer) Write(f Frame) error {
 	return err
 }
 
-// A reader finds the frames in one pod's log, of which it may see parts more than once.
+// reader extracts the frames from one pod's log and ignores repeated lines.
 type reader struct {
 	seen    map[int]bool
 	highest int
 	whole   bool
-	// said is the last line that is no frame: why a pod gave up.
+	// lastError is the last error message in the log, which explains why the pod failed.
 	said string
 }
 
-// read returns the frame of a line, if it is an intact and new one about a run.
+// read parses a log line. ok is true for a new, intact frame that describes a run.
 func (r *reader) read(line string) (f Frame, ok bool) {
 	rest, marked := strings.CutPrefix(line, mark)
 	if !marked {
@@ -78,7 +78,7 @@ func (r *reader) read(line string) (f Frame, ok bool) {
 	return f, !f.Last
 }
 
-// damage says what is wrong with the log of a pod that came to its end; "" if nothing is.
+// damage describes what is missing from a finished pod's log. It returns "" if the log is complete.
 func (r *reader) damage() string {
 	switch lost := r.highest - len(r.seen); {
 	case r.highest == 0:

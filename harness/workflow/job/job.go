@@ -22,7 +22,8 @@ import (
 
 const jobs = "jobs.batch"
 
-// Rights are all that it takes in a namespace. The pods themselves get no token.
+// RequiredPermissions returns the RBAC permissions needed to run a Job in namespace. The pods get
+// no service account token.
 func Rights(namespace string) []trust.Right {
 	return []trust.Right{
 		{Namespace: namespace, Resource: jobs, Verbs: []string{"create", "get", "delete"}},
@@ -31,15 +32,16 @@ func Rights(namespace string) []trust.Right {
 	}
 }
 
-// A Job is that of a campaign, whether or not it is there.
+// Job is a handle for a campaign's Kubernetes Job, which may not exist yet.
 type Job struct {
 	campaign.Pods
-	// Name follows from the campaign, so that a later command finds it.
+	// Name is derived from the campaign, so that a later command can find the Job.
 	Name   string
 	client *incluster.Client
 }
 
-// Of is the Job of a campaign that runs in pods. Its client can write nothing else.
+// ForCampaign returns the Job of a campaign that runs in pods. Its client can only create Jobs in
+// the namespace and delete this one.
 func Of(m *campaign.Manifest, access *trust.Access) (*Job, error) {
 	sum := sha256.Sum256(fmt.Append(nil, m.ID, m.Began.UnixNano()))
 	j := &Job{Pods: *m.Pods, Name: fmt.Sprintf("reckon-%x", sum[:5])}
@@ -55,7 +57,7 @@ func (j *Job) String() string {
 	return fmt.Sprintf("the Job %s/%s on %s", j.Namespace, j.Name, j.Context)
 }
 
-// Removal is the command by which anybody removes it.
+// DeleteCommand returns the kubectl command that deletes the Job.
 func (j *Job) Removal() string {
 	return fmt.Sprintf("kubectl --context %s -n %s delete job %s", j.Context, j.Namespace, j.Name)
 }
@@ -64,8 +66,8 @@ func (j *Job) api() dynamic.ResourceInterface {
 	return j.client.Dynamic.Resource(batchv1.SchemeGroupVersion.WithResource("jobs")).Namespace(j.Namespace)
 }
 
-// Start makes the Job, unless it is there from an earlier command. With keep it does not
-// go by itself.
+// Start creates the Job. found is true if it already exists. With keep, the finished Job is not
+// deleted automatically.
 func (j *Job) Start(ctx context.Context, o Order, keep bool) (found bool, err error) {
 	manifest, err := j.manifest(o, keep)
 	if err != nil {
@@ -75,7 +77,7 @@ func (j *Job) Start(ctx context.Context, o Order, keep bool) (found bool, err er
 	if err != nil {
 		return false, err
 	}
-	// An interrupt must not leave it open whether there is one.
+	// Finish the request despite an interrupt, so that we know whether the Job exists.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), silence)
 	defer cancel()
 	_, err = j.api().Create(ctx, &unstructured.Unstructured{Object: fields}, metav1.CreateOptions{})
@@ -94,10 +96,10 @@ func (j *Job) get(ctx context.Context) (*batchv1.Job, error) {
 	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(found.Object, out)
 }
 
-// removeLimit is several grace periods of a pod.
+// removeLimit allows for several pod termination grace periods.
 const removeLimit = 3 * time.Minute
 
-// Remove returns when the Job and its pods are gone, also after an interrupt.
+// Remove deletes the Job and waits until it and its pods are gone, even if ctx is canceled.
 func (j *Job) Remove(ctx context.Context) error {
 	var last error
 	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), lookEvery, removeLimit, true, func(ctx context.Context) (bool, error) {

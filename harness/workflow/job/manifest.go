@@ -9,29 +9,29 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What a pod and the program in it agree on.
+// The contract between the pod spec and the worker process.
 const (
-	// Verb is the command that carries an order out.
+	// WorkerCommand is the reckon subcommand that executes a work order.
 	Verb = "work"
-	// Variables of the environment: Kubernetes sets the first.
+	// Environment variables of a worker. Kubernetes sets the first.
 	IndexVariable = "JOB_COMPLETION_INDEX"
 	PodVariable   = "RECKON_POD"
 	NodeVariable  = "RECKON_NODE"
-	// exitUsage is the code of a pod whose image will not do, however often it is tried.
+	// exitUsage is the exit code for an unusable image. Such a pod is not retried.
 	exitUsage = 2
 )
 
 const (
 	container = "reckon"
-	// retries is how often a shard is begun again after its pod was killed; evictions do not count.
+	// retries is how often a shard is restarted after its pod fails. Evictions do not count.
 	retries = 3
-	// memory is that of one run, in bytes: a control plane takes 1 GB.
+	// memory is the memory per run, in bytes. A control plane uses 1 GB.
 	memory = 1536 << 20
-	// lingers is how long the logs of a Job that nobody removed can still be fetched.
+	// finishedTTL is how long a finished Job and its logs are kept if Reckon does not delete it.
 	lingers = 24 * time.Hour
 )
 
-// manifest is the Job of an order. It meets the restricted Pod Security Standard.
+// manifest returns the Job for a work order. It meets the restricted Pod Security Standard.
 func (j *Job) manifest(o Order, keep bool) (*batchv1.Job, error) {
 	pod, err := j.pod(o)
 	if err != nil {
@@ -63,8 +63,8 @@ func (j *Job) manifest(o Order, keep bool) (*batchv1.Job, error) {
 	return out, nil
 }
 
-// deadline ends a Job that nobody follows and that gets nowhere. It is enough for a cluster
-// that has room for one pod at a time.
+// deadline returns the time limit that ends an abandoned, stuck Job. It is long enough for a
+// cluster that can run only one pod at a time.
 func (o Order) deadline() time.Duration {
 	out := time.Hour
 	for _, shard := range o.Shards {

@@ -1,5 +1,5 @@
-// Package job runs a campaign as one Indexed Job on a cluster of somebody's. Nothing else is
-// made there: pods get their order as arguments, and hand recordings out through their logs.
+// Package job runs a campaign as one Indexed Job on the user's cluster. It creates no other
+// objects: pods receive their work as arguments and return recordings through their logs.
 package job
 
 import (
@@ -16,17 +16,17 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// An Order is what the pods of a Job are to run.
+// WorkOrder lists the runs that a Job's pods execute.
 type Order struct {
-	// Reckon is the version that judges, which must be the one that plays.
+	// Reckon is the version of the client. The workers must have the same version.
 	Reckon string `json:"reckon"`
-	// Parallel is how many runs are under way in a pod at a time.
+	// Parallel is the number of concurrent runs in each pod.
 	Parallel int `json:"parallel"`
-	// Shards are the runs of each index.
+	// Shards holds the runs for each completion index.
 	Shards [][]campaign.Left `json:"shards"`
 }
 
-// Deal divides runs among at most so many pods, as plan.Deal does cells.
+// SplitIntoShards divides runs among at most the given number of pods; see plan.SplitIntoShards.
 func Deal(left []campaign.Left, shards int) ([][]campaign.Left, error) {
 	var cells []plan.Cell
 	runs := map[string][]campaign.Left{}
@@ -49,7 +49,8 @@ func Deal(left []campaign.Left, shards int) ([][]campaign.Left, error) {
 	return out, err
 }
 
-// Fits refuses a cell that wants more than an image and an ordinary pod have.
+// CheckRunnable returns an error if a cell needs something that a worker pod does not have: a
+// container engine or local files.
 func Fits(c plan.Cell) error {
 	const instead = "`reckon run --shard` runs it on machines that have"
 	if cluster.Offered(c.Provider).Has(cluster.Kubelet) {
@@ -69,17 +70,17 @@ func Fits(c plan.Cell) error {
 	return nil
 }
 
-// Sizes of an order, in bytes.
+// Size limits of a work order, in bytes.
 const (
-	// longestArgument is below Linux's MAX_ARG_STRLEN of 128 KiB.
+	// maxArgumentSize is below Linux's MAX_ARG_STRLEN of 128 KiB.
 	longestArgument = 100_000
-	// longestOrder leaves room in the 1.5 MiB that etcd takes of an object.
+	// maxOrderSize stays well below etcd's object limit of 1.5 MiB.
 	longestOrder = 700_000
-	// longestUnpacked is far more than any plan.
+	// maxUnpackedSize is far larger than any plan.
 	longestUnpacked = 256 << 20
 )
 
-// Args are the order as arguments of a command.
+// Args compresses and encodes the work order as command-line arguments.
 func (o Order) Args() ([]string, error) {
 	raw, err := json.Marshal(o)
 	if err != nil {
@@ -101,7 +102,7 @@ func (o Order) Args() ([]string, error) {
 	return out, nil
 }
 
-// ParseOrder reads what Args wrote.
+// ParseWorkOrder decodes the arguments that Args returned.
 func ParseOrder(args []string) (Order, error) {
 	var o Order
 	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(longestUnpacked))

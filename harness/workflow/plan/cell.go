@@ -21,40 +21,42 @@ import (
 
 // Cell is one scenario with one set of parameters, versions and cluster.
 type Cell struct {
-	// Name tells the cell apart from the others of its plan.
+	// Name is unique within the plan.
 	Name     string          `json:"name"`
 	Drill    string          `json:"drill"`
 	Scenario string          `json:"scenario"`
 	Params   json.RawMessage `json:"params"`
-	// Versions are versions or directories by component, Kubernetes included.
-	// The controller manager is there only if it differs from Kubernetes.
+	// Versions maps each component, including Kubernetes, to a version or source directory. The
+	// controller manager is listed only if its version differs from that of Kubernetes.
 	Versions map[string]string `json:"versions"`
-	// Later are the versions that the script puts in the place of those.
+	// UpgradeVersions lists, for each component, the versions that the script upgrades it to.
 	Later    map[string][]string `json:"later,omitempty"`
 	Provider string              `json:"provider"`
 	Nodes    int                 `json:"nodes,omitempty"`
-	// NodeImage is for clusters of containers: auto (or empty), build, a reference.
+	// NodeImage selects the image of container nodes: "auto" (or empty), "build" or an image
+	// reference.
 	NodeImage string `json:"nodeImage,omitempty"`
-	// SharesCluster: runs with the same provider, versions and nodes use one
-	// cluster, each in a namespace of its own.
+	// SharesCluster lets runs with the same provider, versions and nodes use one cluster, each in
+	// its own namespace.
 	SharesCluster bool               `json:"sharesCluster,omitempty"`
 	Guards        map[string]float64 `json:"guards,omitempty"`
 	Gate          judge.Gate         `json:"gate"`
 	Repeat        int                `json:"repeat"`
-	// ExpectedSec is how long one run takes when all goes as predicted.
+	// ExpectedSec is the duration of one run, in seconds, if everything goes as predicted.
 	ExpectedSec float64 `json:"expectedSeconds"`
 }
 
-// Expected is how long one run of the cell takes, its cluster included.
+// ExpectedDuration returns the estimated duration of one run, including starting a dedicated
+// cluster.
 func (c Cell) Expected() time.Duration { return time.Duration(c.ExpectedSec * float64(time.Second)) }
 
 var unsafe = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 
-// Slug is the cell's name as part of a file name.
+// Slug returns the cell's name in a form that is safe in file names.
 func (c Cell) Slug() string { return strings.Trim(unsafe.ReplaceAllString(c.Name, "-"), "-") }
 
-// Load returns the scenario and its parameters as the cell has them. Whatever is done with
-// a cell begins with it, so a provider that there is not ends here.
+// Load returns the cell's scenario and decoded parameters. Every use of a cell starts here, so it
+// also rejects an unknown provider.
 func (c Cell) Load() (scenario.Scenario, any, error) {
 	if _, err := cluster.Describe(c.Provider); err != nil {
 		return nil, nil, err
@@ -70,13 +72,12 @@ func (c Cell) Load() (scenario.Scenario, any, error) {
 	return s, params, nil
 }
 
-// podTime is about what real pods take beyond the script's own times: to start, to
-// end, and to leave the cluster to the next run.
+// podOverhead estimates the extra time that real pods need to start, terminate and be cleaned up.
 const podTime = 30 * time.Second
 
-// clusterOverhead is about what bringing a cluster up and down takes.
+// clusterOverhead estimates how long it takes to start and stop a cluster.
 func clusterOverhead(provider string) time.Duration {
-	d, _ := cluster.Describe(provider) // a cell has one that there is
+	d, _ := cluster.Describe(provider) // the cell's provider was validated
 	return d.Overhead
 }
 
@@ -138,7 +139,8 @@ func (w wishes) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, 
 func (w wishes) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]string {
 	out := map[string]string{}
 	for _, c := range toolchain.Catalogue() {
-		if slices.Contains(scenario.Versioned(s, w.on(d)), c.Name) && c.Name != scenario.ControllerManager { // which follows Kubernetes
+		// its version follows Kubernetes
+		if slices.Contains(scenario.Versioned(s, w.on(d)), c.Name) && c.Name != scenario.ControllerManager {
 			out[c.Name] = c.Default
 		}
 	}
@@ -151,9 +153,9 @@ func (w wishes) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]st
 	return out
 }
 
-// shares says whether a run may use a cluster beside others: not when its script
-// disturbs the cluster itself or decides over its istiod, nor, where controllers under test watch the whole
-// cluster as processes do, when it brings any.
+// canShareCluster reports whether a run may share a cluster with other runs. It may not if its
+// script disrupts the cluster or controls istiod, or if it starts controllers as processes, which
+// watch all namespaces.
 func shares(s scenario.Scenario, params any, on cluster.Capabilities) bool {
 	exclusive, ok := s.(scenario.Exclusive)
 	if ok && exclusive.Exclusive(params) || slices.Contains(s.Needs(params), cluster.ScriptedMesh) {

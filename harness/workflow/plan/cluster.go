@@ -6,9 +6,9 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// Serves says whether the cluster that came up for c has what another cell needs:
-// the same cluster, with the components that it has at their versions. More do not
-// disturb it where components are pods.
+// CanShareClusterWith reports whether other can run on the cluster that was started for c. The
+// cluster settings and other's component versions must match. Extra components are allowed if they
+// run as pods.
 func (c Cell) Serves(other Cell) bool {
 	if !c.SharesCluster || !other.SharesCluster || c.Provider != other.Provider || c.NodeImage != other.NodeImage || c.Nodes != other.Nodes {
 		return false
@@ -21,8 +21,8 @@ func (c Cell) Serves(other Cell) bool {
 	return len(c.Versions) == len(other.Versions) || cluster.Offered(c.Provider).Has(cluster.Kubelet)
 }
 
-// ByCluster puts next to each cell the later ones that its cluster serves, so that
-// one cluster after the other has its last run. Within that the order stays.
+// GroupByCluster reorders cells so that those that can share a cluster are adjacent, and only one
+// cluster is needed at a time. The order within a group is preserved.
 func ByCluster(cells []Cell) []Cell {
 	rest := slices.Clone(cells)
 	out := make([]Cell, 0, len(cells))

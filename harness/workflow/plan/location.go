@@ -9,14 +9,14 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
-// place is where a value comes from: a flag, a node of the drill's file, or,
-// for a drill without a file, nowhere.
+// location is the source of a value: a flag or a node of the drill file. It is empty for a drill
+// without a file.
 type place struct {
 	flag string
 	node strictyaml.Node
 }
 
-// blame says where a mistake is.
+// wrap prefixes err with the location.
 func (p place) blame(err error) error {
 	if p.flag != "" {
 		return fmt.Errorf("%s: %w", p.flag, err)
@@ -24,8 +24,7 @@ func (p place) blame(err error) error {
 	return atNode(p.node, "%v", err)
 }
 
-// origins says where each parameter's value comes from: the mapping that has
-// the parameter as a key.
+// paramOrigins maps each parameter to the YAML mapping that sets it.
 type origins map[string]strictyaml.Node
 
 func (o origins) add(key string, mapping, value strictyaml.Node) {
@@ -34,7 +33,7 @@ func (o origins) add(key string, mapping, value strictyaml.Node) {
 	}
 }
 
-// atNode places an error at a drill file's node, where there is a file.
+// atNode returns an error located at node, or a plain error if the drill has no file.
 func atNode(node strictyaml.Node, format string, args ...any) error {
 	if node.IsZero() {
 		return fmt.Errorf(format, args...)
@@ -42,7 +41,7 @@ func atNode(node strictyaml.Node, format string, args ...any) error {
 	return node.Errorf(format, args...)
 }
 
-// blame says where the parameter stands that cannot be used.
+// locateError adds the location of the invalid parameter to err.
 func blame(err error, s scenario.Scenario, node strictyaml.Node, from origins) error {
 	field, ok := errors.AsType[*scenario.FieldError](err)
 	if !ok {

@@ -44,7 +44,7 @@ func cellsOf(d *drills.Drill, i int, w wishes) ([]Cell, error) {
 	return out, nil
 }
 
-// checkAbsent refuses to vary a component that takes part with another provider only.
+// checkMatrixComponents rejects a matrix over a component that this provider does not use.
 func checkAbsent(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) error {
 	here := scenario.Versioned(s, w.on(d))
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
@@ -55,7 +55,7 @@ func checkAbsent(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s sc
 	return nil
 }
 
-// maxCells bounds the matrix of one scenario: more is a slip of the pen.
+// maxCells limits the matrix of one scenario. A larger matrix is probably a mistake.
 const maxCells = 1000
 
 func cellCount(axes []axis) int {
@@ -68,7 +68,8 @@ func cellCount(axes []axis) int {
 	return n
 }
 
-// axesOf sorts components before parameters, each by name, so that plans are stable.
+// axesOf returns the matrix axes: components, then parameters, each sorted by name so that plans
+// are stable.
 func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario, w wishes) []axis {
 	var out []axis
 	add := func(key string) {
@@ -97,7 +98,7 @@ func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenari
 	return out
 }
 
-// combinations yields one index for each axis, the last axis fastest.
+// combinations yields every combination of one index per axis. The last axis varies fastest.
 func combinations(axes []axis) func(yield func([]int) bool) {
 	return func(yield func([]int) bool) {
 		pick := make([]int, len(axes))

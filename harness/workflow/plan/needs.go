@@ -7,8 +7,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// checkNeeds refuses a scenario on a provider that lacks what it needs with
-// these parameters, before anything starts.
+// checkNeeds returns an error if the provider does not offer a capability that the scenario needs
+// with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	missing := cluster.Offered(provider).Missing(s.Needs(params))
 	if len(missing) == 0 {
@@ -17,17 +17,16 @@ func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name(), missing, provider)
 }
 
-// What the nodes of a cluster of containers take: a kubelet's pods, unless it is
-// told otherwise (Kubernetes v1.37.2, pkg/kubelet/apis/config/v1beta1/defaults.go,
-// MaxPods), less those of the control plane, of DNS, storage and the network's
-// proxies, of istiod, a controller and whoever sends requests.
+// Pod capacity of a cluster with real kubelets. podsPerNode is the kubelet's default (Kubernetes
+// v1.37.2, pkg/kubelet/apis/config/v1beta1/defaults.go, MaxPods). systemPods is reserved for the
+// control plane, DNS, storage, network proxies, istiod, a controller and the load generator.
 const (
 	podsPerNode = 110
 	systemPods  = 15
 )
 
-// checkFits refuses more pods than the nodes take: some would wait for ever. Beside
-// workers the control plane's node takes none (kubeadm's taint).
+// checkPodCapacity rejects a cell that needs more pods than the nodes can run, because some would
+// stay Pending. If there are workers, kubeadm's taint keeps pods off the control plane node.
 func checkFits(cell *Cell, s scenario.Scenario, params any) error {
 	sized, ok := s.(scenario.Sized)
 	if !ok || !cluster.Offered(cell.Provider).Has(cluster.Kubelet) {
@@ -42,7 +41,8 @@ func checkFits(cell *Cell, s scenario.Scenario, params any) error {
 	return nil
 }
 
-// CheckBuilt refuses a Kubernetes of one's own sources where the provider runs releases.
+// CheckSourceBuild returns an error if version names a Kubernetes source directory and the provider
+// can only run releases.
 func CheckBuilt(provider, version string) error {
 	if dir, _ := SplitVersion(version); dir == "" || !released(provider) {
 		return nil
@@ -55,8 +55,8 @@ func released(provider string) bool {
 	return err == nil && d.Released
 }
 
-// checkSkewable refuses a controller manager of its own version, and a Kubernetes
-// of one's own sources, where the control plane comes as one image.
+// checkCustomControlPlane rejects a separate controller manager version or a Kubernetes source
+// directory if the provider takes the whole control plane from a node image.
 func checkSkewable(cell *Cell) error {
 	if _, own := cell.Versions[scenario.ControllerManager]; own && released(cell.Provider) {
 		return fmt.Errorf("provider %s runs the %s of its node image: a version of its own is for provider %s",

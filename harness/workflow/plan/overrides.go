@@ -17,40 +17,40 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// Overrides are what the command line says beside the drill.
+// Overrides holds the command-line flags that override a drill's settings.
 type Overrides struct {
-	// Set replaces parameters, "name=YAML value", in every scenario that has them.
+	// Set overrides parameters in every scenario that has them. Each entry is "name=YAML value".
 	Set []string `json:"set,omitempty"`
-	// Rollout is the manifest that scenarios about a Rollout ask about.
+	// Rollout is the path of the Rollout manifest to test.
 	Rollout string `json:"rollout,omitempty"`
-	// Deployment and StatefulSet are the same for scenarios about those.
+	// Deployment and StatefulSet are the paths of the manifests to test for those kinds.
 	Deployment  string `json:"deployment,omitempty"`
 	StatefulSet string `json:"statefulset,omitempty"`
-	// Versions replaces a component's matrix, "component=version or directory".
+	// Versions overrides a component's matrix. Each entry is "component=version or directory".
 	Versions []string `json:"versions,omitempty"`
-	// Kubernetes is short for the version "kubernetes=...".
+	// Kubernetes is shorthand for the Versions entry "kubernetes=...".
 	Kubernetes string `json:"kubernetes,omitempty"`
 	Provider   string `json:"provider,omitempty"`
 	NodeImage  string `json:"nodeImage,omitempty"`
-	Repeat     int    `json:"repeat,omitempty"`   // 0: as the drill says
-	Parallel   int    `json:"parallel,omitempty"` // 0: as the drill says
+	Repeat     int    `json:"repeat,omitempty"`   // 0 uses the drill's value
+	Parallel   int    `json:"parallel,omitempty"` // 0 uses the drill's value
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`
 }
 
-// wishes are parsed overrides.
+// parsedOverrides is the validated form of Overrides.
 type wishes struct {
 	set      map[string]*strictyaml.Document
 	versions map[string]versionWish
 	provider string
-	// nodeImage replaces that of the drill.
+	// nodeImage overrides the drill's node image.
 	nodeImage         string
 	repeat            int
 	defaultKubernetes string
 }
 
-// versionWish is a version with the flag that it was given by.
+// versionOverride is a version and the flag that set it.
 type versionWish struct{ version, flag string }
 
 func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
@@ -86,7 +86,7 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 		if err := checkPair("--set "+kv, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
 			return w, err
 		}
-		if value == "-" { // standard input, and no list of nothing
+		if value == "-" { // "-" means standard input, but YAML would parse it as a list
 			value = strconv.Quote(value)
 		}
 		doc, err := strictyaml.ParseValue("--set "+kv, key, value)
@@ -127,8 +127,8 @@ func parseWishes(d *drills.Drill, o Overrides) (wishes, error) {
 	return w, w.addVersion(scenario.Kubernetes, o.Kubernetes, "--kubernetes "+o.Kubernetes)
 }
 
-// checkForeign refuses what a drill's own provider has no use for. Where the command
-// line asks for another provider, it is left out.
+// checkUnsupportedFields rejects cluster fields that the drill's provider does not use. If
+// --provider selects another provider, such fields are ignored.
 func (w wishes) checkForeign(d *drills.Drill, provider cluster.Description) error {
 	if provider.Name != d.Spec.Cluster.Provider {
 		return nil
@@ -141,12 +141,12 @@ func (w wishes) checkForeign(d *drills.Drill, provider cluster.Description) erro
 	return nil
 }
 
-// providerOf is the provider that the drill's cells run on.
+// providerOf returns the provider that the drill's cells run on.
 func (w wishes) providerOf(d *drills.Drill) string {
 	return cmp.Or(w.provider, d.Spec.Cluster.Provider)
 }
 
-// on is what that provider offers.
+// capabilities returns the capabilities of the selected provider.
 func (w wishes) on(d *drills.Drill) cluster.Capabilities { return cluster.Offered(w.providerOf(d)) }
 
 func (w wishes) addVersion(component, version, flag string) error {
@@ -160,7 +160,7 @@ func (w wishes) addVersion(component, version, flag string) error {
 	return nil
 }
 
-// distinct appends the names that are not there yet.
+// appendUnique appends the entries of more that names does not contain yet.
 func distinct(names, more []string) []string {
 	for _, name := range more {
 		if !slices.Contains(names, name) {
@@ -170,7 +170,7 @@ func distinct(names, more []string) []string {
 	return names
 }
 
-// checkPair refuses what is no NAME=VALUE, and a name that there is not.
+// checkPair rejects a flag value that is not NAME=VALUE or has an unknown name.
 func checkPair(flag string, formed bool, name, noun, form string, names []string) error {
 	switch {
 	case !formed:

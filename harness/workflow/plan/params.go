@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// finish checks the parameters as a whole and freezes them.
+// finalizeCell validates the parameters, stores them in the cell and estimates the run's duration.
 func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
 	if err := load(s, params, node, from); err != nil {
 		return err
@@ -54,7 +54,7 @@ func finish(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, f
 	return nil
 }
 
-// load reads the files that the parameters name.
+// loadParamFiles reads the files that the parameters refer to.
 func load(s scenario.Scenario, params any, node strictyaml.Node, from origins) error {
 	given := func(param string) (string, bool) {
 		at, ok := from[param]
@@ -73,7 +73,7 @@ func load(s scenario.Scenario, params any, node strictyaml.Node, from origins) e
 	return nil
 }
 
-// check holds the parameters against their bounds, and then asks the scenario.
+// checkParams checks the parameters' bounds and then runs the scenario's own validation.
 func check(s scenario.Scenario, params any, versions map[string]string) error {
 	if err := scenario.CheckBounds(params); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package plan turns a drill and the wishes of the command line into cells:
-// what is run, on what, with which versions. It touches nothing.
+// Package plan expands a drill and its command-line overrides into cells: which scenario runs on
+// which cluster with which versions. It has no side effects.
 package plan
 
 import (
@@ -13,11 +13,10 @@ import (
 	"reckon.dev/reckon/drills"
 )
 
-// Plan is everything that a run will do.
+// Plan lists the cells that running a drill will execute.
 type Plan struct {
 	Drill string `json:"drill"`
-	// Parallel is how many runs are under way at a time. It is no part of the
-	// hash: it changes when things are done, not what is done.
+	// Parallel is the number of concurrent runs. It affects only scheduling, so Hash ignores it.
 	Parallel int    `json:"-"`
 	Cells    []Cell `json:"cells"`
 }
@@ -46,9 +45,9 @@ func New(d *drills.Drill, o Overrides) (*Plan, error) {
 	return p, nil
 }
 
-// Join makes one plan of several, the first cell of each before the second of any, so
-// that what is compared is run close together. Of names that several have, all but
-// the first get a number. It also returns which plan each cell comes from.
+// Join interleaves the cells of several plans, so that cells that will be compared run close
+// together. Duplicate names get a numeric suffix. of[i] is the index of the plan that cell i came
+// from.
 func Join(plans ...*Plan) (joined *Plan, of []int) {
 	joined = &Plan{}
 	taken := map[string]bool{}
@@ -70,7 +69,7 @@ func Join(plans ...*Plan) (joined *Plan, of []int) {
 	return joined, of
 }
 
-// Hash identifies what the plan does: same hash, same cells.
+// Hash returns a short hash of the plan. Plans with the same hash have the same cells.
 func (p *Plan) Hash() string {
 	raw, err := json.Marshal(p)
 	if err != nil {
@@ -80,8 +79,8 @@ func (p *Plan) Hash() string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// Expected is how long the whole plan takes with Parallel runs at a time: the
-// longest run bounds it from below.
+// ExpectedDuration estimates how long the plan takes with Parallel concurrent runs. It is never
+// less than the longest run.
 func (p *Plan) Expected() time.Duration {
 	var total, longest time.Duration
 	for _, c := range p.Cells {
@@ -95,7 +94,7 @@ func (p *Plan) Expected() time.Duration {
 	return expected
 }
 
-// number tells cells apart that differ in nothing that their names show.
+// numberDuplicates makes cell names unique by appending #2, #3 and so on.
 func (p *Plan) number() {
 	seen := map[string]int{}
 	for i := range p.Cells {

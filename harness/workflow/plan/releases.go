@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// settleReleases puts the versions that the parameters choose into the cell.
+// applyUpgradeVersions copies the versions that an upgrade scenario's parameters select into the
+// cell.
 func settleReleases(cell *Cell, s scenario.Scenario, params any) error {
 	u, ok := s.(scenario.Upgrader)
 	if !ok {
@@ -36,7 +37,7 @@ func settleReleases(cell *Cell, s scenario.Scenario, params any) error {
 	return nil
 }
 
-// refuseValue blames the parameter that has a value.
+// errorForValue attributes err to the parameter that has the given value.
 func refuseValue(params any, value string, err error) error {
 	for _, p := range scenario.Describe(params) {
 		if p.Default == strconv.Quote(value) {
@@ -46,14 +47,14 @@ func refuseValue(params any, value string, err error) error {
 	return err
 }
 
-// AboutKubernetes reports whether the cell's Kubernetes version is under test: a flag or a matrix
-// selected it, which puts it into the cell's name, or the scenario upgrades it.
+// TestsKubernetesVersion reports whether the cell's Kubernetes version is under test: a flag or a
+// matrix selected it, which puts it into the cell's name, or the scenario upgrades it.
 func (c Cell) AboutKubernetes() bool {
 	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.Later[scenario.Kubernetes] != nil
 }
 
-// Components are the cell's components with their versions, by name; one that is
-// replaced with every version in order: "argo-rollouts v1.8.3 → v1.9.2".
+// Components lists the cell's components and versions, sorted by name. An upgraded component shows
+// all its versions: "argo-rollouts v1.8.3 → v1.9.2".
 func (c Cell) Components() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(c.Versions)) {
@@ -62,7 +63,7 @@ func (c Cell) Components() []string {
 	return out
 }
 
-// course is the version of a component, and those that come after it.
+// versionSequence joins a component's initial version and its upgrade versions with arrows.
 func (c Cell) course(component string) string {
 	return strings.Join(append([]string{c.Versions[component]}, c.Later[component]...), " → ")
 }

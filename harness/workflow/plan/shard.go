@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Shard is one of several parts of a plan, each for a machine of its own.
+// Shard identifies the part of a plan that one machine runs.
 type Shard struct {
-	// Number is from 1 to Of.
+	// Number ranges from 1 to Total.
 	Number, Of int
 }
 
-// ParseShard reads a shard as the command line has it, such as 2/8.
+// ParseShard parses a shard in the form NUMBER/TOTAL, such as 2/8.
 func ParseShard(text string) (Shard, error) {
 	number, of, _ := strings.Cut(text, "/")
 	s := Shard{}
@@ -29,26 +29,25 @@ func ParseShard(text string) (Shard, error) {
 
 func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Of) }
 
-// MarshalText writes 2/8.
+// MarshalText encodes the shard as NUMBER/TOTAL.
 func (s Shard) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads what MarshalText writes.
+// UnmarshalText decodes NUMBER/TOTAL.
 func (s *Shard) UnmarshalText(text []byte) (err error) {
 	*s, err = ParseShard(string(text))
 	return err
 }
 
-// Deal divides cells among so many machines, which each bring up the clusters that they
-// need: cells that share one stay together, and what takes longest takes as short as that
-// allows. It depends on the cells alone, so it is the same everywhere. There can be no
-// more shards than cells.
+// SplitIntoShards divides cells among shards. It keeps cells that share a cluster adjacent and
+// minimizes the duration of the longest shard. The result depends only on the cells, so every
+// machine computes the same split. There cannot be more shards than cells.
 func Deal(cells []Cell, shards int) ([][]Cell, error) {
 	if shards < 1 || shards > len(cells) {
 		return nil, fmt.Errorf("%d cells cannot be dealt to %d shards, expected 1 to %d", len(cells), shards, len(cells))
 	}
 	cells = ByCluster(cells)
 	low, high := time.Duration(0), Lasts(cells)
-	for low < high { // the least time in which all shards can be done
+	for low < high { // binary search for the shortest feasible duration
 		middle := low + (high-low)/2
 		if cut(cells, shards, middle) == nil {
 			low = middle + time.Millisecond
@@ -59,8 +58,8 @@ func Deal(cells []Cell, shards int) ([][]Cell, error) {
 	return cut(cells, shards, high), nil
 }
 
-// cut gives each shard as much as is done within a time, and leaves a cell for each that
-// follows; nil if that is not enough time.
+// splitWithin fills each shard up to the time limit, leaving at least one cell for every later
+// shard. It returns nil if the cells do not fit.
 func cut(cells []Cell, shards int, within time.Duration) [][]Cell {
 	var out [][]Cell
 	for begin := 0; begin < len(cells); {
@@ -81,8 +80,8 @@ func cut(cells []Cell, shards int, within time.Duration) [][]Cell {
 	return out
 }
 
-// Lasts is how long all runs of cells take, one after the other on one machine, with the
-// clusters that they share.
+// TotalDuration estimates how long one machine needs to run all cells sequentially, including
+// starting and stopping shared clusters.
 func Lasts(cells []Cell) time.Duration {
 	var total time.Duration
 	var clusters []Cell

@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// settleControllerManager refuses a controller manager that may not run against
-// the API server, and leaves one out that is no other than Kubernetes' own.
+// normalizeControllerManager removes the controller manager's version if it equals the Kubernetes
+// version. Otherwise it checks the version skew against the API server.
 func settleControllerManager(versions map[string]string) error {
 	manager, ok := versions[scenario.ControllerManager]
 	if !ok {
@@ -30,9 +30,8 @@ func settleControllerManager(versions map[string]string) error {
 	return checkSkew(server, manager)
 }
 
-// checkSkew is the version skew policy of Kubernetes for the controller manager:
-// the minor version of the API server or, as during an upgrade, the one before.
-// Patch releases do not count.
+// checkSkew enforces the Kubernetes version skew policy: the controller manager must have the API
+// server's minor version or the previous one. Patch versions are ignored.
 func checkSkew(server, manager string) error {
 	_, of := SplitVersion(server)
 	_, base := SplitVersion(manager)
@@ -46,7 +45,7 @@ func checkSkew(server, manager string) error {
 		scenario.ControllerManager, manager, scenario.Kubernetes, server, strings.Join(allowed, " and "))
 }
 
-// minorsFor lists the minor versions that go with an API server, its own first.
+// allowedMinors returns the API server's minor version, followed by the previous one.
 func minorsFor(server string) []string {
 	own := semver.MajorMinor(server)
 	minor, err := strconv.Atoi(strings.TrimPrefix(own, semver.Major(server)+"."))

@@ -2,11 +2,11 @@ package plan
 
 import "reckon.dev/reckon/harness/scenario"
 
-// SplitVersion takes apart "directory@base"; a plain version has no directory.
+// SplitVersion splits "directory@base". For a plain version, dir is empty.
 func SplitVersion(v string) (dir, version string) { return scenario.SplitVersion(v) }
 
-// ModelVersions are the versions that models are asked for: those of releases,
-// and of a directory the release that it is said to be based on.
+// ModelVersions returns the release to predict for each component. A source directory maps to the
+// release that it is based on.
 func ModelVersions(versions map[string]string) map[string]string {
 	out := map[string]string{}
 	for component, v := range versions {

@@ -13,18 +13,17 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Options are the parts of Ginkgo's configuration that the command line offers.
+// Options holds the Ginkgo settings that the command line exposes.
 type Options struct {
 	LabelFilter  string
 	SemVerFilter string
-	// JUnit is where Ginkgo's own JUnit report goes, "" for nowhere.
+	// JUnit is the path of Ginkgo's JUnit report. Empty disables it.
 	JUnit string
-	// Output takes Ginkgo's own reporting; nil discards it.
+	// Output receives Ginkgo's console report. Nil discards it.
 	Output io.Writer
 }
 
-// CheckFilters refuses filters that Ginkgo cannot read, which it would end the
-// process for.
+// CheckFilters validates the filters up front, because Ginkgo exits the process on an invalid one.
 func CheckFilters(labels, versions string) error {
 	if _, err := types.ParseLabelFilter(labels); err != nil {
 		return fmt.Errorf("--label-filter: %q is no label filter; labels such as rollback-window or argo-rollouts-v1.8.2 are joined with &&, ||, ! and ( )", labels)
@@ -39,12 +38,12 @@ func (o Options) configuration() (types.SuiteConfig, types.ReporterConfig) {
 	config, reporter := ginkgo.GinkgoConfiguration()
 	config.LabelFilter, config.SemVerFilter = o.LabelFilter, o.SemVerFilter
 	config.FailOnEmpty = false
-	config.Timeout = 0 // each cell has a limit of its own; Ginkgo's hour would cut long drills
+	config.Timeout = 0 // cells have their own timeouts; Ginkgo's one hour is too short
 	reporter.NoColor, reporter.Succinct = true, true
 	return config, reporter
 }
 
-// Filtered are the cells that Execute would run, for those who have them run elsewhere.
+// FilteredCells returns the cells that match the filters, without running them.
 func (s *Suite) Filtered(ctx context.Context, o Options) ([]plan.Cell, error) {
 	if o.LabelFilter == "" && o.SemVerFilter == "" {
 		return s.Plan.Cells, nil
@@ -55,15 +54,15 @@ func (s *Suite) Filtered(ctx context.Context, o Options) ([]plan.Cell, error) {
 	return runs.chosen(), err
 }
 
-// Execute runs the suite outside `go test`. Ginkgo allows one suite in the life
-// of a process. A cell that does not pass is no error here; see Results. Errors
-// are ErrNothing and those of Choose and Prepare.
+// Execute runs the suite outside `go test`. Ginkgo allows only one suite per process. A failed cell
+// is reported in the results, not as an error. The error is ErrNoCellSelected or comes from Choose
+// or Prepare.
 func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 	config, reporter := o.configuration()
 	if o.Output == nil {
 		o.Output = io.Discard
 	}
-	formatter.ColorableStdOut = o.Output // where RunSpecs' own reporter writes; stdout is for results
+	formatter.ColorableStdOut = o.Output // RunSpecs reports here; stdout is reserved for results
 	runs := s.Register(ctx)
 	if o.JUnit != "" {
 		ginkgo.ReportAfterSuite("junit", func(r ginkgo.Report) {
@@ -85,8 +84,8 @@ func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 	return runs.Results(), nil
 }
 
-// All runs every cell without Ginkgo, for those who run one plan after the other.
-// Errors are those of Prepare.
+// RunAll runs every cell without Ginkgo, so it can be called for several plans in one process. It
+// fails only if Prepare fails.
 func (s *Suite) All(ctx context.Context) ([]Result, error) {
 	runs := newRuns(ctx, s)
 	for _, cell := range s.Plan.Cells {
@@ -101,7 +100,8 @@ func (s *Suite) All(ctx context.Context) ([]Result, error) {
 	return runs.Results(), nil
 }
 
-// verdicts is the testing.T that RunSpecs wants. Failing is left to verdicts.
+// noopT is the testing.T that RunSpecs requires. It ignores failures, because the verdicts report
+// them.
 type verdicts struct{}
 
 func (verdicts) Fail() {}

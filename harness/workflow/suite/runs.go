@@ -14,13 +14,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Runs are the repetitions of the selected cells. Those that were chosen ahead
-// are worked off, one cluster after the other, by as many workers as are allowed; others are run by
-// the spec that asks for them, as under `go test` and the ginkgo command.
+// Scheduler executes the repetitions of the selected cells. A pool of workers runs preselected
+// cells, one cluster after another. Other cells run when their spec starts, as under `go test` and
+// the ginkgo command.
 type Runs struct {
 	suite *Suite
 	ctx   context.Context
-	// elsewhere are the cells that were not chosen though filters left them.
+	// otherShards holds the cells that match the filters but that Choose excluded.
 	elsewhere map[string]bool
 
 	mu    sync.Mutex
@@ -29,7 +29,7 @@ type Runs struct {
 	done  sync.WaitGroup
 }
 
-// task is one cell. Its context ends when Ginkgo ends its spec.
+// task tracks the runs of one cell. Its context is canceled when Ginkgo ends the cell's spec.
 type task struct {
 	cell    plan.Cell
 	ctx     context.Context
@@ -43,8 +43,8 @@ func newRuns(ctx context.Context, s *Suite) *Runs {
 	return &Runs{suite: s, ctx: ctx, elsewhere: map[string]bool{}, tasks: map[string]*task{}}
 }
 
-// choose takes the cells that Ginkgo's filters and the suite leave, in their order. The
-// report is that of PreviewSpecs. Errors are ErrNothing and those of the suite's Choose.
+// choose queues the cells that pass Ginkgo's filters and Suite.Choose. preview comes from
+// PreviewSpecs. The error is ErrNoCellSelected or comes from Suite.Choose.
 func (r *Runs) choose(preview ginkgo.Report) error {
 	selected := map[string]bool{}
 	for _, spec := range preview.SpecReports {
@@ -71,7 +71,7 @@ func (r *Runs) choose(preview ginkgo.Report) error {
 	return nil
 }
 
-// chosen are the cells that were chosen ahead.
+// chosen returns the queued cells.
 func (r *Runs) chosen() []plan.Cell {
 	var out []plan.Cell
 	for _, t := range r.order {
@@ -80,7 +80,7 @@ func (r *Runs) chosen() []plan.Cell {
 	return out
 }
 
-// work sets the workers to work on the chosen cells.
+// startWorkers starts the workers that run the queued cells.
 func (r *Runs) work() {
 	type job struct {
 		task       *task
@@ -141,9 +141,8 @@ func (r *Runs) finish(t *task, result Result) {
 	}
 }
 
-// of waits for all repetitions of a cell. When Ginkgo ends the spec (a timeout,
-// an interrupt), its runs are told to end, and are waited for: their tear-down
-// must not be cut short. Other cells go on: one that hangs does not take them along.
+// wait returns the results of all repetitions of a cell. If Ginkgo ends the spec on a timeout or
+// interrupt, it cancels the cell's runs and waits for their teardown. Other cells continue.
 func (r *Runs) of(ctx context.Context, c plan.Cell) []Result {
 	r.mu.Lock()
 	t := r.tasks[c.Name]
@@ -167,7 +166,7 @@ func (r *Runs) of(ctx context.Context, c plan.Cell) []Result {
 	return t.results
 }
 
-// Results are all runs, cell by cell, in order. It waits for those that are under way.
+// Results waits for all runs and returns their results in cell order.
 func (r *Runs) Results() []Result {
 	r.done.Wait()
 	r.mu.Lock()

@@ -1,6 +1,5 @@
-// Package suite is the Ginkgo front end over cells: labels, version filters,
-// timeouts, clean-up on interrupt, JUnit. One spec is one cell; the engine
-// under it is plain Go, so everything here could be run without Ginkgo.
+// Package suite schedules a plan's cells as Ginkgo specs, one spec per cell. Ginkgo provides label
+// and version filters, timeouts, cleanup on interrupt and JUnit output.
 package suite
 
 import (
@@ -17,32 +16,29 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Suite runs the cells of a plan, as many at a time as the plan says. Ginkgo
-// itself runs one spec after the other in one process; the runs that its specs
-// wait for are what is parallel.
+// Suite runs a plan's cells with the plan's parallelism. Ginkgo runs its specs sequentially, and
+// each spec waits for runs that execute concurrently in the background.
 type Suite struct {
 	Plan *plan.Plan
-	// Prepare, if set, is called by Execute with the selected cells before the
-	// first of them runs.
+	// Prepare, if set, is called with the selected cells before the first one runs.
 	Prepare func(ctx context.Context, cells []plan.Cell) error
-	// Choose, if set, narrows what Execute's filters leave.
+	// Choose, if set, selects a subset of the cells that match the filters.
 	Choose func(cells []plan.Cell) ([]plan.Cell, error)
 	// Run runs one repetition of a cell.
 	Run RunFunc
-	// Repetitions, if set, are the numbers of the repetitions of a cell that are run,
-	// as many as the cell's Repeat says; nil is from 1 on.
+	// Repetitions, if set, returns the repetition numbers to run for a cell. It must return
+	// Cell.Repeat numbers. The default is 1 to Repeat.
 	Repetitions func(c plan.Cell) []int
-	// Close, if set, is for callers of Register: it takes down what runs shared,
-	// after RunSpecs.
+	// Close, if set, removes shared clusters. Callers of Register call it after RunSpecs.
 	Close func(ctx context.Context) error
-	// Limit is how long one run of a cell may take; nil is a generous one.
+	// Timeout, if set, returns the time limit for one run of a cell. The default is generous.
 	Limit func(c plan.Cell) time.Duration
 }
 
-// RunFunc runs one repetition of a cell. The error is why there is no verdict.
+// RunFunc runs one repetition of a cell. It returns an error if there is no verdict.
 type RunFunc func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error)
 
-// Result is one repetition of a cell that was run.
+// Result is the result of one repetition of a cell.
 type Result struct {
 	Cell       plan.Cell
 	Repetition int
@@ -50,7 +46,7 @@ type Result struct {
 	Err        error
 }
 
-// ErrNothing says that filters left every cell out.
+// ErrNoCellSelected means that the filters excluded every cell.
 var ErrNothing = errors.New("no cell was selected")
 
 // Register declares one spec for each cell. It must be called from a function
@@ -67,8 +63,8 @@ func (s *Suite) Register(ctx context.Context) *Runs {
 	return runs
 }
 
-// decorations are the labels by which cells are chosen: scenario, provider and
-// each component with its version; versions can be filtered as versions too.
+// decorations returns a spec's timeouts, its labels (scenario, provider and component versions) and
+// its semantic version constraints.
 func (s *Suite) decorations(c plan.Cell) []any {
 	labels := ginkgo.Labels{c.Scenario, c.Provider}
 	out := []any{ginkgo.SpecTimeout(s.patience()), ginkgo.GracePeriod(time.Minute)}
@@ -81,8 +77,8 @@ func (s *Suite) decorations(c plan.Cell) []any {
 	return append(out, labels)
 }
 
-// limit is how long one run of a cell may take, from its own begin: it ends a
-// run that hangs, it judges nothing.
+// runTimeout returns the time limit for one run. It only stops hung runs and is not a performance
+// check.
 func (s *Suite) limit(c plan.Cell) time.Duration {
 	if s.Limit != nil {
 		return s.Limit(c)
@@ -90,7 +86,7 @@ func (s *Suite) limit(c plan.Cell) time.Duration {
 	return 3*c.Expected() + 5*time.Minute
 }
 
-// repetitions are the numbers of the runs of a cell.
+// repetitions returns the repetition numbers to run for a cell.
 func (s *Suite) repetitions(c plan.Cell) []int {
 	if s.Repetitions != nil {
 		return s.Repetitions(c)
@@ -102,7 +98,7 @@ func (s *Suite) repetitions(c plan.Cell) []int {
 	return out
 }
 
-// patience is how long a spec may wait: its runs may come after all others.
+// specTimeout covers all runs of the plan, because a spec's runs may be scheduled last.
 func (s *Suite) patience() time.Duration {
 	total := time.Minute
 	for _, c := range s.Plan.Cells {
@@ -126,11 +122,11 @@ func spec(ctx ginkgo.SpecContext, runs *Runs, cell plan.Cell) {
 	}
 }
 
-// failuresOf says what of the runs did not pass, or was left behind.
+// failuresOf describes the runs that did not pass or left something behind.
 func failuresOf(results []Result) []string {
 	var failures []string
 	for _, r := range results {
-		if r.Outcome != nil && r.Outcome.Cleanup != nil { // whatever the verdict
+		if r.Outcome != nil && r.Outcome.Cleanup != nil { // regardless of the verdict
 			failures = append(failures, r.Outcome.Cleanup.Error())
 		}
 		if r.Err != nil {

@@ -6,8 +6,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Connections returns the indexes of the facts about each proxy's connections, in
-// order. There must be some.
+// Connections returns the indexes of each proxy's connection records, in order. It fails the test
+// if there are none.
 func (tp *Tape) Connections() map[string][]int {
 	tp.t.Helper()
 	out := map[string][]int{}
@@ -22,7 +22,7 @@ func (tp *Tape) Connections() map[string][]int {
 	return out
 }
 
-// Keep leaves out the facts for which keep is false.
+// Keep removes the records for which keep returns false.
 func (tp *Tape) Keep(keep func(i int, f *recording.Fact) bool) {
 	at := 0
 	tp.Facts = slices.DeleteFunc(tp.Facts, func(f recording.Fact) bool {

@@ -1,5 +1,5 @@
-// Package enginetest is for tests: it alters what a real recording says and asks
-// for the verdict. A claim that no alteration breaks would claim nothing.
+// Package enginetest lets tests tamper with a real recording and judge the result. This proves that
+// each claim can fail.
 package enginetest
 
 import (
@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-// Tape is a recording in memory.
+// Recording is an in-memory recording that a test can modify.
 type Tape struct {
 	Header recording.Header
 	Facts  []recording.Fact
@@ -57,7 +57,8 @@ func Load(t testing.TB, dir string) *Tape {
 	}
 }
 
-// AlterBreaks is a subtest: a recording that is altered breaks a claim.
+// AssertTamperingBreaks runs a subtest that applies alter to a recording and expects claim to
+// break.
 func AlterBreaks(t *testing.T, name, dir string, alter func(*Tape), claim string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
@@ -83,7 +84,7 @@ func Sample(recordings []string) []string {
 	return out
 }
 
-// Pass wants every recording to pass as it is.
+// AssertPass fails the test unless every unmodified recording passes.
 func Pass(t *testing.T, dirs ...string) {
 	t.Helper()
 	for _, dir := range dirs {
@@ -93,8 +94,8 @@ func Pass(t *testing.T, dirs ...string) {
 	}
 }
 
-// Find returns the index of the nth fact (from 0) about an object of the resource
-// that matches. There must be one.
+// Find returns the index of the nth (from 0) matching record of the resource. It fails the test if
+// there is none.
 func (tp *Tape) Find(resource string, nth int, match func(o *recording.Object, v *series.View) bool) int {
 	tp.t.Helper()
 	for i := range tp.Facts {
@@ -113,7 +114,7 @@ func (tp *Tape) Find(resource string, nth int, match func(o *recording.Object, v
 	return -1
 }
 
-// StepBegin returns the index of a step's begin.
+// StepBegin returns the index of the record that starts the named step.
 func (tp *Tape) StepBegin(name string) int {
 	tp.t.Helper()
 	i := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin" })
@@ -123,7 +124,7 @@ func (tp *Tape) StepBegin(name string) int {
 	return i
 }
 
-// Is says whether the object of fact i matches.
+// Matches reports whether the object in record i satisfies match.
 func (tp *Tape) Is(i int, match func(o *recording.Object, v *series.View) bool) bool {
 	tp.t.Helper()
 	var v series.View
@@ -133,8 +134,7 @@ func (tp *Tape) Is(i int, match func(o *recording.Object, v *series.View) bool) 
 	return match(tp.Facts[i].Object, &v)
 }
 
-// Version is the newest version of any object up to fact i: what comes next in
-// the store's order has a greater one.
+// MaxResourceVersion returns the highest resourceVersion in the records up to and including i.
 func (tp *Tape) Version(i int) uint64 {
 	newest := uint64(0)
 	for _, f := range tp.Facts[:i+1] {
@@ -145,7 +145,7 @@ func (tp *Tape) Version(i int) uint64 {
 	return newest
 }
 
-// Set changes a field of the object of fact i.
+// Set changes a field of the object in record i.
 func (tp *Tape) Set(i int, value any, path ...string) {
 	tp.t.Helper()
 	var body map[string]any
@@ -169,24 +169,24 @@ func (tp *Tape) Set(i int, value any, path ...string) {
 	tp.Facts[i].Object.Body = raw
 }
 
-// Drop leaves fact i out.
+// Drop removes record i.
 func (tp *Tape) Drop(i int) { tp.Facts = slices.Delete(tp.Facts, i, i+1) }
 
-// Insert puts a copy of fact i, changed, right after fact at, as the next version
-// in the store.
+// Insert adds a modified copy of record i after record at, with the next resourceVersion. It
+// returns the new record's index.
 func (tp *Tape) Insert(at, i int, change func(o *recording.Object)) int {
 	fact := tp.Facts[i]
 	object := *fact.Object
 	object.Body = slices.Clone(object.Body)
 	fact.Object = &object
 	fact.T = tp.Facts[at].T
-	object.RV = tp.Version(at) + 1 // two objects may now have one version: as good as at once
+	object.RV = tp.Version(at) + 1 // a duplicate version counts as simultaneous
 	change(&object)
 	tp.Facts = slices.Insert(tp.Facts, at+1, fact)
 	return at + 1
 }
 
-// Save writes the recording, as it is now, into dir.
+// Save writes the modified recording to dir.
 func (tp *Tape) Save(dir engine.RunDir) {
 	tp.t.Helper()
 	if err := os.MkdirAll(string(dir), 0o755); err != nil {
@@ -211,7 +211,7 @@ func (tp *Tape) Save(dir engine.RunDir) {
 	}
 }
 
-// Verdict judges the recording as it is now.
+// Verdict judges the modified recording.
 func (tp *Tape) Verdict() judge.Verdict {
 	tp.t.Helper()
 	dir := engine.RunDir(tp.t.TempDir())
@@ -223,7 +223,7 @@ func (tp *Tape) Verdict() judge.Verdict {
 	return run.Verdict
 }
 
-// Breaks fails the test unless the recording breaks the claim.
+// AssertBreaks fails the test unless the recording breaks the claim.
 func (tp *Tape) Breaks(claim string) {
 	tp.t.Helper()
 	for _, c := range tp.Verdict().Claims {

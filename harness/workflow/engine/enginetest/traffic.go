@@ -6,8 +6,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Requests returns the indexes of the facts about a client's requests, in order.
-// There must be some.
+// Requests returns the indexes of a client's traffic records, in order. It fails the test if there
+// are none.
 func (tp *Tape) Requests(client string) []int {
 	tp.t.Helper()
 	var out []int
@@ -22,7 +22,7 @@ func (tp *Tape) Requests(client string) []int {
 	return out
 }
 
-// During are those of the indexes whose requests were due while a step ran.
+// RequestsDuring returns those of the given traffic records that lie within a step.
 func (tp *Tape) During(step string, requests []int) []int {
 	tp.t.Helper()
 	from, to := tp.Facts[tp.StepBegin(step)].T, tp.end
@@ -37,8 +37,8 @@ func (tp *Tape) During(step string, requests []int) []int {
 	})
 }
 
-// MoveAnswers gives another version up to n of the answers of each of the facts,
-// as if the client had chosen it. It returns how many it moved.
+// MoveResponses reassigns up to n responses in each record from one version to another. It returns
+// the number moved.
 func (tp *Tape) MoveAnswers(requests []int, from, to string, n int64) int64 {
 	moved := int64(0)
 	for _, i := range requests {
@@ -52,8 +52,8 @@ func (tp *Tape) MoveAnswers(requests []int, from, to string, n int64) int64 {
 	return moved
 }
 
-// Fail turns up to n answers of each of the facts into a failure: f, with its
-// number replaced. It returns how many failed.
+// FailRequests turns up to n responses in each record into failures like f. It returns the number
+// changed.
 func (tp *Tape) Fail(requests []int, version string, f recording.Failure, n int64) int64 {
 	failed := int64(0)
 	for _, i := range requests {
@@ -68,7 +68,7 @@ func (tp *Tape) Fail(requests []int, version string, f recording.Failure, n int6
 	return failed
 }
 
-// own is the client's account in a fact, as a copy that may be changed.
+// cloneTraffic replaces the traffic in record i with a deep copy and returns the copy.
 func (tp *Tape) own(i int) *recording.Traffic {
 	tr := *tp.Facts[i].Traffic
 	tr.Answers, tr.Failures, tr.Latency = slices.Clone(tr.Answers), slices.Clone(tr.Failures), slices.Clone(tr.Latency)
@@ -76,7 +76,7 @@ func (tp *Tape) own(i int) *recording.Traffic {
 	return &tr
 }
 
-// take takes up to n answers of a version out of an account. Their latencies stay.
+// removeResponses removes up to n responses of a version, but not their latencies.
 func take(tr *recording.Traffic, version string, n int64) int64 {
 	taken := int64(0)
 	for i := range tr.Answers {
@@ -89,7 +89,7 @@ func take(tr *recording.Traffic, version string, n int64) int64 {
 	return taken
 }
 
-// forget takes latencies off an account, the lowest first: what failed has none.
+// removeLatencies removes the n lowest latencies, because failed requests have none.
 func forget(tr *recording.Traffic, n int64) {
 	for i := range tr.Latency {
 		part := min(tr.Latency[i].N, n)
@@ -98,14 +98,14 @@ func forget(tr *recording.Traffic, n int64) {
 	tr.Latency = slices.DeleteFunc(tr.Latency, func(b recording.Bucket) bool { return b.N == 0 })
 }
 
-// DropAll leaves facts out, such as intervals of a client.
+// DropAll removes the records at the given indexes.
 func (tp *Tape) DropAll(facts []int) {
 	for _, i := range slices.Backward(slices.Sorted(slices.Values(facts))) {
 		tp.Drop(i)
 	}
 }
 
-// Dies leaves out what a client saw after the nth of its facts: it died then.
+// TruncateClient keeps only the client's first records, as if it had crashed after them.
 func (tp *Tape) Dies(client string, after int) {
 	tp.t.Helper()
 	all := tp.Requests(client)

@@ -1,6 +1,5 @@
-// Package catalogue lays drills out as tables with a cell a row and a version a column:
-// what was predicted, what real controllers were recorded doing, and why where the two
-// differ.
+// Package catalogue generates the pages that compare a controller's versions. For each cell they
+// show the prediction, the recorded behavior and the reason for any difference.
 package catalogue
 
 import (
@@ -17,42 +16,42 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Catalogue is what the tables are made of, beside recordings.
+// Catalogue is the YAML configuration of one page.
 type Catalogue struct {
-	// Component is the one whose versions are the columns.
+	// Component is the controller whose versions are compared.
 	Component string `json:"component"`
-	// Kubernetes are the versions that the drills are run with, their own if there are none.
+	// Kubernetes lists the Kubernetes versions to plan. If empty, each drill uses its own.
 	Kubernetes []string `json:"kubernetes,omitempty"`
-	// Drills have a table each.
+	// Drills lists the drills to include.
 	Drills []string `json:"drills"`
-	// Tells are ids of claims that say most of a cell, by scenario.
+	// KeyClaims lists the IDs of each scenario's most informative claims.
 	Tells map[string][]string `json:"tells"`
-	// Situations are what should be covered.
+	// Cases lists the behaviors that the drills should cover.
 	Situations []Situation `json:"situations"`
-	// Disagreements explain where recordings and predictions differ.
+	// Disagreements explains each difference between a recording and its prediction.
 	Disagreements []Explanation `json:"disagreements,omitempty"`
 
 	source string
 	tables []table
 }
 
-// Situation is something that a controller's version may get wrong.
+// CoverageCase is a behavior that a controller version may get wrong.
 type Situation struct {
 	What string `json:"what"`
-	// Rows cover it: the drill, "/" and the row.
+	// Rows lists the rows that cover the case, as "drill/row".
 	Rows []string `json:"rows,omitempty"`
-	// Lacks says what no row covers, none where all of it is.
+	// NotCovered describes what the rows do not cover, if anything.
 	Lacks string `json:"lacks,omitempty"`
 }
 
-// Explanation says why some recordings are not as predicted.
+// Explanation gives the reason why some recordings differ from their prediction.
 type Explanation struct {
 	Drill string   `json:"drill"`
 	Cells []string `json:"cells"`
-	// Of are the claims and guards.
+	// IDs lists the claims and guards that differ.
 	Of  []string `json:"of"`
 	Why string   `json:"why"`
-	// Source is the file and line at a version that decides.
+	// Source is the upstream file, line and version that cause the difference.
 	Source string `json:"source"`
 }
 
@@ -139,7 +138,7 @@ func (c *Catalogue) checkTells(at strictyaml.Node) error {
 	return nil
 }
 
-// row finds the row that a situation names.
+// row finds a row by its "drill/row" name.
 func (c *Catalogue) row(name string) (row, error) {
 	drill, rest, _ := strings.Cut(name, "/")
 	i := slices.IndexFunc(c.tables, func(t table) bool { return t.drill == drill })
@@ -158,29 +157,29 @@ func (c *Catalogue) row(name string) (row, error) {
 	return rows[j], nil
 }
 
-// table is one drill: its versions, the oldest first, and its rows.
+// table holds one drill's rows and its versions, oldest first.
 type table struct {
 	drill    string
 	versions []string
 	rows     []row
 }
 
-// row are the cells of a drill that differ in nothing but the component's version.
+// row groups the cells of a drill that differ only in the component's version.
 type row struct {
 	name     string
 	scenario string
-	// cells are by version, each with the same name but for that.
+	// cells is keyed by version.
 	cells map[string]plan.Cell
 }
 
-// has says whether a drill before has the same row: some are made of cells of others.
+// has reports whether an earlier drill has the same row. Some drills reuse the cells of others.
 func (c *Catalogue) has(r row) bool {
 	return slices.ContainsFunc(c.tables, func(t table) bool {
 		return slices.ContainsFunc(t.rows, func(other row) bool { return other.name == r.name && bytes.Equal(other.params(), r.params()) })
 	})
 }
 
-// params are those of all cells.
+// params returns the parameters that all cells of the row share.
 func (r row) params() []byte {
 	for _, c := range r.cells {
 		return c.Params
@@ -188,8 +187,8 @@ func (r row) params() []byte {
 	return nil
 }
 
-// planned is a drill's table. Cells that replace a version by another are rows of
-// their own, with no version as their column.
+// planTable plans a drill and groups its cells into rows. Each upgrade cell gets its own row, with
+// an empty version.
 func planned(name, component string, kubernetes []string) (table, error) {
 	d, err := drills.Find(name)
 	if err != nil {
@@ -225,7 +224,7 @@ func planned(name, component string, kubernetes []string) (table, error) {
 	return t, nil
 }
 
-// at is the row of a name, a new one where there is none.
+// at returns the named row, adding it if needed.
 func (t *table) at(name, scenario string) *row {
 	i := slices.IndexFunc(t.rows, func(r row) bool { return r.name == name })
 	if i < 0 {
@@ -234,7 +233,7 @@ func (t *table) at(name, scenario string) *row {
 	return &t.rows[i]
 }
 
-// without takes one label out of a cell's name.
+// without removes one label from a cell's name.
 func without(cell, label string) string {
 	return strings.NewReplacer("["+label+"]", "", "["+label+",", "[", ","+label, "").Replace(cell)
 }

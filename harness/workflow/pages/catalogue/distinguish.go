@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// lineUp are the squares of a row, in the order of versions.
+// rowResults holds a row's results in version order.
 type lineUp []square
 
-// ids are the names of claims and guards, those first that tell most.
+// ids returns first, followed by the IDs of all other claims and guards.
 func (l lineUp) ids(first []string) []string {
 	out := slices.Clone(first)
 	for _, s := range l {
@@ -22,8 +22,8 @@ func (l lineUp) ids(first []string) []string {
 	return out
 }
 
-// kind says which squares have the same of a prediction: the number of the first that
-// has it, for each of them.
+// partition encodes which versions have the same prediction for id. For each version it lists the
+// index of the first version with an equal prediction.
 func (l lineUp) kind(id string) string {
 	var out strings.Builder
 	for _, s := range l {
@@ -33,12 +33,12 @@ func (l lineUp) kind(id string) string {
 	return out.String()
 }
 
-// same is the kind of what is the same in all squares.
+// trivialPartition returns the partition in which all versions agree.
 func (l lineUp) same() string { return strings.Repeat("0 ", len(l)) }
 
-// apart are the fewest claims and guards that tell all predictions of the row apart,
-// such as are made for all squares before others. Of claims that are made for some
-// only, those that tell the same come along.
+// distinguishingIDs returns a small set of claims and guards that separates all different
+// predictions of the row. It prefers IDs that every version has. An ID that only some versions have
+// is accompanied by its counterparts in the other versions.
 func (l lineUp) apart(tells []string) []string {
 	all := l.ids(tells)
 	made := func(id string) bool {
@@ -65,7 +65,8 @@ func (l lineUp) apart(tells []string) []string {
 	return out
 }
 
-// fills says that a claim is made where those of its kind that are chosen are not.
+// fills reports whether id has a prediction for a version for which no chosen ID with the same
+// partition has one.
 func (l lineUp) fills(chosen []string, id, kind string) bool {
 	for _, s := range l {
 		has := slices.ContainsFunc(chosen, func(c string) bool { return l.kind(c) == kind && s.predicted(c) != "" })
@@ -76,7 +77,7 @@ func (l lineUp) fills(chosen []string, id, kind string) bool {
 	return false
 }
 
-// refine tells squares apart that classes or kinds do.
+// refine splits classes further by the partition kind.
 func refine(classes []string, kind string) []string {
 	out := make([]string, len(classes))
 	for i, k := range strings.Fields(kind) {

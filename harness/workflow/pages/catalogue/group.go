@@ -9,11 +9,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
-// answer are squares of a row in which versions do the same.
+// versionGroup holds the results of a row's versions that behave the same.
 type answer lineUp
 
-// answers are a row's versions, those together that do the same: claims and guards that
-// tell any apart are given.
+// groups groups a row's versions that agree on the claims and guards listed in apart.
 func (l lineUp) answers(apart []string) []answer {
 	var out []answer
 	for _, s := range l {
@@ -26,14 +25,14 @@ func (l lineUp) answers(apart []string) []answer {
 	return out
 }
 
-// likeIn says whether the same is known of both: what was predicted of the claims and
-// guards, what was not as predicted, and what is unsafe.
+// equalIn reports whether two results have the same predictions for ids, the same mismatches and
+// the same exceeded guards, and whether both or neither were run.
 func (s square) likeIn(other square, ids []string) bool {
 	return !slices.ContainsFunc(ids, func(id string) bool { return s.predicted(id) != other.predicted(id) }) &&
 		slices.Equal(s.differs(), other.differs()) && slices.Equal(s.unsafe(), other.unsafe()) && len(s.runs) > 0 == (len(other.runs) > 0)
 }
 
-// versions names them, or all that the row has.
+// versions lists the group's versions, or returns "all" if it covers the whole row.
 func (a answer) versions(component string, of int) string {
 	if len(a) == of && of > 1 {
 		return "all"
@@ -45,8 +44,7 @@ func (a answer) versions(component string, of int) string {
 	return strings.Join(out, ", ")
 }
 
-// words are what the versions do: the claims that tell most, those that tell them from
-// others, and the guards that are above their limits.
+// describe formats the group's behavior: the given claims, the exceeded guards and any mismatches.
 func (a answer) words(ids []string) string {
 	var out []string
 	s := a[0]
@@ -67,7 +65,7 @@ func (a answer) words(ids []string) string {
 	return strings.Join(out, "; ")
 }
 
-// worst is the worst value of a guard in any of the versions.
+// worst returns a guard's worst value across the group's versions.
 func (a answer) worst(id string) float64 {
 	var out float64
 	for _, s := range a {
@@ -77,7 +75,7 @@ func (a answer) worst(id string) float64 {
 	return out
 }
 
-// worst is what was seen of a guard, or is predicted where nothing was.
+// worst returns a guard's observed worst value, or the predicted one if the cell was not run.
 func (s square) worst(g judge.GuardResult) *float64 {
 	if len(s.runs) == 0 {
 		return g.Expected

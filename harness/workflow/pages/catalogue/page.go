@@ -28,19 +28,18 @@ Made of [%[2]s](%[2]s) and of the verdicts in [baselines](baselines/README.md) b
 
 `
 
-// titles are what people call components.
+// titles holds the components' display names.
 var titles = map[string]string{scenario.ArgoRollouts: "Argo Rollouts", scenario.Kubernetes: "Kubernetes"}
 
-// page is the catalogue with all that is known of its cells.
+// page is a catalogue with the results of its cells.
 type page struct {
 	*Catalogue
 	lines  map[string]lineUp // by drill and row
 	issues []trackrecord.Issue
 }
 
-// Write writes the catalogue as Markdown, with links to the issues that cells show.
-// Recordings that are not as predicted and not explained are errors, and so are
-// explanations of what agrees.
+// Write writes the catalogue as Markdown, with links to the issues that its cells reproduce. It
+// fails if a mismatch has no explanation or an explanation has no mismatch.
 func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues []trackrecord.Issue) error {
 	p := page{c, map[string]lineUp{}, issues}
 	for _, t := range c.tables {
@@ -77,7 +76,7 @@ func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Recorded, issues [
 
 func key(t table, r row) string { return t.drill + "/" + r.name }
 
-// told finds the claims of tells that no cell of their scenario makes.
+// checkKeyClaimsExist rejects key claims that no cell of their scenario has.
 func (p page) told() error {
 	var errs []error
 	for name, ids := range p.Tells {
@@ -97,7 +96,7 @@ func (p page) told() error {
 	return errors.Join(errs...)
 }
 
-// explained holds the explanations against what there is to explain.
+// checkExplanations checks that the explanations cover exactly the mismatches.
 func (p page) explained() error {
 	var errs []error
 	explained := map[string]bool{}
@@ -133,7 +132,7 @@ func (p page) explained() error {
 	return errors.Join(errs...)
 }
 
-// summary counts.
+// summary writes the totals.
 func (p page) summary(b *strings.Builder) {
 	var rows, apart, cells, run, differ int
 	for _, l := range p.lines {
@@ -156,7 +155,7 @@ func (p page) summary(b *strings.Builder) {
 
 func (p page) differ(l lineUp) bool { return len(l.apart(p.Tells[l[0].cell.Scenario])) > 0 }
 
-// section is what is known of one scenario.
+// section holds the rows of one scenario.
 type section struct {
 	scenario string
 	drills   []string
@@ -164,7 +163,7 @@ type section struct {
 	lines    []lineUp
 }
 
-// sections are the scenarios in the order in which the drills have them.
+// sections groups the rows by scenario, in drill order.
 func (p page) sections() []section {
 	var out []section
 	for _, t := range p.tables {
@@ -183,13 +182,13 @@ func (p page) sections() []section {
 	return out
 }
 
-// label is what a cell's name has beside its scenario.
+// label returns the bracketed part of a cell's name, or "defaults".
 func label(cell string) string {
 	_, rest, _ := strings.Cut(cell, "[")
 	return cmp.Or(trackrecord.Escaped(strings.TrimSuffix(rest, "]")), "defaults")
 }
 
-// index leads to the scenarios.
+// index writes the table of contents.
 func (p page) index(b *strings.Builder, sections []section) {
 	trackrecord.Row(b, "Scenario", "What it does", "Cells", "Versions differ in")
 	trackrecord.Rule(b, 4)
@@ -212,7 +211,7 @@ func (s section) summary() string {
 	return known.Summary()
 }
 
-// section writes what versions do in the cells of a scenario.
+// section writes the table of one scenario.
 func (p page) section(b *strings.Builder, s section) {
 	var recorded []string
 	for _, drill := range s.drills {
@@ -227,12 +226,12 @@ func (p page) section(b *strings.Builder, s section) {
 		name += p.shown(l)
 		for _, a := range l.answers(apart) {
 			trackrecord.Row(b, name, a.versions(p.Component, len(l)), a.words(union(tells, apart)))
-			name = "" // said once
+			name = "" // only on the row's first line
 		}
 	}
 }
 
-// shown leads to the issues that a row shows.
+// issueLinks returns links to the issues that a row reproduces.
 func (p page) shown(l lineUp) string {
 	var out strings.Builder
 	for _, issue := range p.issues {
@@ -243,12 +242,12 @@ func (p page) shown(l lineUp) string {
 	return out.String()
 }
 
-// union has what is in any of them, once.
+// union returns a followed by the entries of b that are not in a.
 func union(a, b []string) []string {
 	return append(slices.Clone(a), slices.DeleteFunc(slices.Clone(b), func(id string) bool { return slices.Contains(a, id) })...)
 }
 
-// sentence makes one of a summary.
+// sentence capitalizes a summary and adds a period.
 func sentence(summary string) string {
 	text := strings.ToUpper(summary[:1]) + summary[1:]
 	if !strings.HasSuffix(text, "?") {
@@ -272,7 +271,7 @@ func (p page) differences(b *strings.Builder) {
 	}
 }
 
-// coverage writes which rows cover what, and what none does.
+// coverage writes which rows cover each case, and what is not covered.
 func (p page) coverage(b *strings.Builder) {
 	if len(p.Situations) == 0 {
 		return
@@ -285,7 +284,7 @@ func (p page) coverage(b *strings.Builder) {
 	}
 }
 
-// by lists rows below their scenarios.
+// listByScenario lists row labels grouped by scenario.
 func by(rows []string) string {
 	var out strings.Builder
 	last := ""

@@ -9,13 +9,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// square is one cell with what is known of it.
+// cellResult is one cell with its recordings.
 type square struct {
 	cell plan.Cell
-	// runs are its recordings, none where it was not run.
+	// runs is empty if the cell was not run.
 	runs []trackrecord.Recorded
-	// told is the run that is told: the first that is not as predicted, or the first of
-	// all. Of a cell that was not run it is what the model predicts.
+	// representative is the run to display: the first that differs from its prediction, or else the
+	// first. If the cell was not run, it holds only the prediction.
 	told trackrecord.Recorded
 }
 
@@ -31,7 +31,7 @@ func squareOf(c plan.Cell, recorded []trackrecord.Recorded) (square, error) {
 	return s, nil
 }
 
-// differs are the claims and guards that were not as predicted, in any of the runs.
+// differs returns the IDs of the claims and guards that differed from the prediction in any run.
 func (s square) differs() []string {
 	var out []string
 	for _, r := range s.runs {
@@ -44,12 +44,13 @@ func (s square) differs() []string {
 	return out
 }
 
-// theRun stands for a run that proves nothing where no claim says so.
+// outcomeID is the ID reported for an inconclusive or invalid run if no claim or guard accounts for
+// it.
 const theRun = "outcome"
 
-// disagreements are the claims and guards of a run that are not as predicted: claims
-// that did not hold, and guards that broke or did not where the model says otherwise.
-// A guard that broke by less than predicted did break as predicted.
+// disagreements returns the IDs of a run's claims that did not hold and of its guards that
+// contradict the prediction. A guard that was exceeded by less than predicted is not a
+// disagreement.
 func disagreements(v judge.Verdict) []string {
 	var out []string
 	for _, c := range v.Claims {
@@ -77,8 +78,7 @@ func surprising(g judge.GuardResult) bool {
 	return foreseen != broken || broken && worse
 }
 
-// predicted is what a claim or guard of the square was predicted to be, "" where the
-// prediction has none of that name.
+// predicted returns the predicted value of a claim or guard, or "" if there is none.
 func (s square) predicted(id string) string {
 	v := s.told.Verdict
 	if i := claimAt(v, id); i >= 0 {
@@ -90,7 +90,7 @@ func (s square) predicted(id string) string {
 	return ""
 }
 
-// observed is what was seen of it, "" where nothing was.
+// observed returns the observed value of a claim or guard, or "" if there is none.
 func (s square) observed(id string) string {
 	v := s.told.Verdict
 	if i := claimAt(v, id); i >= 0 {
@@ -102,8 +102,7 @@ func (s square) observed(id string) string {
 	return ""
 }
 
-// otherwise is what was observed of a claim that did not hold. Of one that held, both read
-// the same or one is within the other.
+// observedSuffix returns ", observed ..." for a claim that did not hold, and "" otherwise.
 func (s square) otherwise(id string) string {
 	i := claimAt(s.told.Verdict, id)
 	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.told.Verdict.Claims[i].Status == judge.Held {
@@ -112,7 +111,7 @@ func (s square) otherwise(id string) string {
 	return ", observed " + trackrecord.Escaped(s.observed(id))
 }
 
-// unsafe are the guards that broke, or that are predicted to where nothing was seen.
+// unsafe returns the IDs of the exceeded guards. It uses the prediction if the cell was not run.
 func (s square) unsafe() []string {
 	var out []string
 	for _, g := range s.told.Verdict.Guards {
@@ -123,7 +122,7 @@ func (s square) unsafe() []string {
 	return out
 }
 
-// ids are the names of all claims and then of all guards.
+// ids returns the IDs of all claims, followed by those of all guards.
 func (s square) ids() []string {
 	var out []string
 	for _, c := range s.told.Verdict.Claims {

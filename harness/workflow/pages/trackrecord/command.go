@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// Command runs one cell alone: its scenario with the cell's versions and with what of its
-// parameters is not at the defaults.
+// ReproduceCommand returns the command line that runs only this cell, with its versions and
+// non-default parameters.
 func Command(c plan.Cell) (string, error) {
 	s, params, err := c.Load()
 	if err != nil {
@@ -30,7 +30,7 @@ func Command(c plan.Cell) (string, error) {
 			continue
 		}
 		if !slices.Contains(chosen, component) {
-			continue // parameters say which version takes which one's place
+			continue // an upgrade's versions are parameters
 		}
 		words = append(words, "--version", component+"="+c.Versions[component])
 	}
@@ -42,8 +42,8 @@ func Command(c plan.Cell) (string, error) {
 	return strings.Join(words, " "), nil
 }
 
-// ofManifest says whether a parameter has its value from the Rollout's manifest, which the
-// command names.
+// isFromManifest reports whether a parameter's value comes from the Rollout manifest, which the
+// command already names.
 func ofManifest(params any, name string) bool {
 	holder, ok := params.(rolloutspec.Holder)
 	if !ok || holder.Source().Subject == nil {
@@ -53,7 +53,7 @@ func ofManifest(params any, name string) bool {
 	return ok
 }
 
-// quote makes one word of a text for a shell.
+// quote quotes text as one shell word.
 func quote(text string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("=.,:/%-_+", r)

@@ -38,8 +38,8 @@ const indexTail = `
 - A recording whose drill or cell is gone is to be deleted: a test names it.
 `
 
-// Index writes what recordings there are as Markdown. One of a cell that no drill has is
-// an error.
+// WriteIndex writes a Markdown index of the recordings. It fails if a recording's cell is no longer
+// in its drill.
 func Index(w io.Writer, recorded []Recorded) error {
 	var b strings.Builder
 	b.WriteString(indexHead)
@@ -79,8 +79,8 @@ func drillsOf(recorded []Recorded) []string {
 	return slices.Compact(out)
 }
 
-// chosenKubernetes is the version that the run was told to take in place of the drill's,
-// which is then part of the cell's name.
+// chosenKubernetes returns the Kubernetes version in the cell's name, or "" if the run used the
+// drill's version.
 func chosenKubernetes(v judge.Verdict) string {
 	for _, c := range v.Components {
 		if c.Name == scenario.Kubernetes && strings.Contains(v.Cell, c.Name+"="+c.Version) {

@@ -1,6 +1,5 @@
-// Package trackrecord holds public reports of what controllers do against what real
-// controllers were recorded doing: a table with what was predicted, what was seen, and
-// the command that shows it again.
+// Package trackrecord generates the page that compares public bug reports with recordings of real
+// controllers. Each entry shows the prediction, the observation and a command to reproduce it.
 package trackrecord
 
 import (
@@ -12,31 +11,31 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Issue is one public report.
+// Issue is one public bug report.
 type Issue struct {
-	// URL is its page, About what happens in one sentence.
+	// URL links to the report, and About summarizes it in one sentence.
 	URL   string `json:"url"`
 	About string `json:"about"`
-	// Bad and Good are the versions with and without it, as the report says.
+	// Bad and Good are the affected and unaffected versions according to the report.
 	Bad  string `json:"bad"`
 	Good string `json:"good"`
-	// Source is what the controller's source says where it does not agree with the
-	// report, with file, line and version; none where it does.
+	// Source cites the controller's source code (file, line and version) if it contradicts the
+	// report.
 	Source string `json:"source,omitempty"`
-	// Runs are the cells that show it, none where no drill does.
+	// Runs lists the cells that reproduce the issue, if any.
 	Runs []Run `json:"runs,omitempty"`
 }
 
-// Run is one cell of a drill, with what of its verdict is about the issue.
+// IssueCell names a cell that reproduces an issue, and its relevant claims and guards.
 type Run struct {
 	Drill string `json:"drill"`
-	// Kubernetes is the version in place of the drill's, as part of the cell's name.
+	// Kubernetes overrides the drill's version, which then appears in the cell's name.
 	Kubernetes string `json:"kubernetes,omitempty"`
 	Cell       string `json:"cell"`
-	// Shows are ids of claims and guards.
+	// Shows lists the IDs of the claims and guards to display.
 	Shows []string `json:"shows"`
 
-	// cell is what Load found.
+	// cell is set by Load.
 	cell plan.Cell
 }
 
@@ -73,11 +72,11 @@ func Load(source string, text []byte) ([]Issue, error) {
 	return list.Issues, nil
 }
 
-// plans are those of drills and versions of Kubernetes: many runs are cells of a few,
-// and some drills have hundreds of cells.
+// planCache caches plans by drill and Kubernetes version, because some drills have hundreds of
+// cells.
 type plans map[[2]string]*plan.Plan
 
-// cell is a run's, as its drill plans it today.
+// cell finds r in its drill's current plan.
 func (p plans) cell(r Run) (plan.Cell, error) {
 	of := [2]string{r.Drill, r.Kubernetes}
 	if p[of] == nil {

@@ -2,17 +2,17 @@ package trackrecord
 
 import "strings"
 
-// Escaped keeps a text in its cell of a Markdown table.
+// EscapeCell escapes text for a Markdown table cell.
 func Escaped(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ").Replace(text)
 }
 
-// Row writes one row of a Markdown table, of cells that are Markdown already.
+// WriteRow writes one row of a Markdown table. It does not escape the cells.
 func Row(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
-// Rule writes the line below the head of a table of so many columns.
+// WriteHeaderRule writes the separator below a Markdown table's header.
 func Rule(b *strings.Builder, columns int) {
 	b.WriteString("|" + strings.Repeat(" --- |", columns) + "\n")
 }

@@ -9,14 +9,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Recorded is a committed recording: its verdict, and the path of its directory from
-// where the record is.
+// Baseline is a committed recording: its verdict and its directory, relative to the generated page.
 type Recorded struct {
 	Dir     string
 	Verdict judge.Verdict
 }
 
-// Of are the recordings of a cell, in the order of repetitions.
+// BaselinesOf returns the recordings of a cell, sorted by repetition.
 func Of(c plan.Cell, recorded []Recorded) []Recorded {
 	var out []Recorded
 	for _, r := range recorded {
@@ -29,7 +28,7 @@ func Of(c plan.Cell, recorded []Recorded) []Recorded {
 }
 
 // sameVersions reports whether v was recorded on the cell's versions. Any Kubernetes version
-// matches unless the cell is about it, because recordings outlive a change of the default.
+// matches unless the cell tests it, because recordings outlive a change of the default.
 func sameVersions(c plan.Cell, v judge.Verdict) bool {
 	for _, component := range v.Components {
 		if component.Name == scenario.Kubernetes && !c.AboutKubernetes() {
@@ -42,8 +41,8 @@ func sameVersions(c plan.Cell, v judge.Verdict) bool {
 	return true
 }
 
-// Foretold is the verdict of a cell that was not run, as far as it is known: what
-// today's model predicts, and nothing that was seen.
+// PredictedVerdict returns a verdict with predictions but no observations, for a cell that was not
+// run.
 func Foretold(c plan.Cell) (judge.Verdict, error) {
 	s, params, err := c.Load()
 	if err != nil {

@@ -22,11 +22,10 @@ Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselin
 
 `
 
-// NotRun is what is observed where no recording is committed.
+// NotRun is the text shown for a cell without a committed recording.
 const NotRun = "not run"
 
-// Write writes the issues as Markdown, each with its cells. What is not among the
-// recordings was not run.
+// Write writes the issues and their cells as Markdown. Cells without a recording are marked NotRun.
 func Write(w io.Writer, issues []Issue, recorded []Recorded) error {
 	var b strings.Builder
 	b.WriteString(head)
@@ -73,8 +72,8 @@ func (i Issue) write(b *strings.Builder, recorded []Recorded) error {
 	return nil
 }
 
-// seen is what was observed of a cell, with the recording that says so, or what is
-// predicted where nothing was.
+// describe returns a cell's observed results with a link to the recording, or its prediction if it
+// was not run.
 func (r Run) seen(recorded []Recorded) (string, error) {
 	runs := Of(r.cell, recorded)
 	if len(runs) == 0 {
@@ -89,7 +88,7 @@ func (r Run) seen(recorded []Recorded) (string, error) {
 	return strings.Join(append(parts, link(runs)), "; "), err
 }
 
-// link leads to the recording that is told.
+// link returns a Markdown link to the first recording.
 func link(runs []Recorded) string {
 	text := fmt.Sprintf("[recorded](%s)", runs[0].Dir)
 	if n := len(runs); n > 1 {
@@ -98,8 +97,8 @@ func link(runs []Recorded) string {
 	return text
 }
 
-// words are claims and guards of a verdict: what was seen, and what was predicted where
-// that reads otherwise or nothing was seen.
+// describeResults formats the observed value of each given claim and guard. It adds the prediction
+// if that differs or the cell was not run.
 func words(v judge.Verdict, ids []string, ran bool) ([]string, error) {
 	var out []string
 	for _, id := range ids {
@@ -126,7 +125,7 @@ func words(v judge.Verdict, ids []string, ran bool) ([]string, error) {
 	return out, nil
 }
 
-// unless says of a claim that did not hold that it did not.
+// statusSuffix returns the status in bold for a claim that did not hold, and "" otherwise.
 func unless(s judge.Status) string {
 	if s == judge.Held {
 		return ""
@@ -134,7 +133,7 @@ func unless(s judge.Status) string {
 	return " **" + strings.ToUpper(string(s)) + "**"
 }
 
-// expected is the worst value that is predicted of a guard, if any is.
+// expected returns a guard's predicted worst value, or "".
 func expected(g judge.GuardResult) string {
 	if g.Expected == nil {
 		return ""
@@ -155,7 +154,7 @@ func worst(g judge.GuardResult) string {
 // number prints a value without needless digits.
 func number(v float64) string { return series.Number(v).String() }
 
-// short is what people call an issue: owner/name#number.
+// short returns the issue as owner/name#number.
 func (i Issue) short() string {
 	name := strings.TrimPrefix(i.URL, "https://github.com/")
 	for _, kind := range []string{"/issues/", "/pull/"} {
@@ -164,17 +163,17 @@ func (i Issue) short() string {
 	return name
 }
 
-// anchor is the name of the issue's heading.
+// anchor returns the anchor of the issue's heading.
 func (i Issue) anchor() string {
 	return strings.NewReplacer("/", "", "#", "").Replace(strings.ToLower(i.short()))
 }
 
-// Link leads to the issue in the track record, by its number.
+// Link returns a Markdown link to the issue's section in the track record.
 func (i Issue) Link() string {
 	return fmt.Sprintf("[#%s](track-record.md#%s)", path.Base(i.URL), i.anchor())
 }
 
-// Has says whether a cell is among those that show the issue.
+// HasCell reports whether c is one of the cells that reproduce the issue.
 func (i Issue) Has(c plan.Cell) bool {
 	return slices.ContainsFunc(i.Runs, func(r Run) bool { return r.cell.Drill == c.Drill && r.cell.Name == c.Name })
 }
