@@ -20,17 +20,17 @@ import (
 
 const module = "reckon.dev/reckon/"
 
-// pure packages decide from what was recorded: no cluster, no network, no clock.
+// pure packages compute only from recorded data. They use no cluster, network or clock.
 var pure = []string{
 	"harness/recording", "harness/infra/traffic", "harness/recording/series", "harness/model/...", "harness/judge", "harness/util/stats", "harness/judge/compare", "harness/judge/gate", "harness/judge/bisect", "harness/report", "harness/util/strictyaml", "harness/util/suggest", "harness/util/yamlpos",
 }
 
-// cluster are packages that reach a cluster or a network.
+// cluster lists packages that access a cluster or a network.
 var cluster = []string{"k8s.io/client-go", "sigs.k8s.io/controller-runtime", "net/http"}
 
 var framework = []string{"github.com/onsi/ginkgo", "github.com/onsi/gomega", "testing"}
 
-// pkg is what `go list` says about one package of the module.
+// pkg is the output of `go list` for one package of the module.
 type pkg struct {
 	ImportPath, Dir, Doc                              string
 	GoFiles, Imports, TestImports, XTestImports, Deps []string
@@ -77,11 +77,11 @@ func matching(t *testing.T, pattern string) []pkg {
 	return out
 }
 
-// within says whether a package is the root or below it.
+// within reports whether a package is root or below it.
 func within(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
 
-// refuse reports what the packages of a pattern import below the roots, through
-// however many others.
+// forbidDependencies fails the test if a package that matches the pattern depends on one of the
+// roots, directly or indirectly.
 func refuse(t *testing.T, pattern string, roots []string) {
 	t.Helper()
 	for _, p := range matching(t, pattern) {
@@ -103,8 +103,8 @@ func TestPurePackagesReachNoCluster(t *testing.T) {
 	}
 }
 
-// TestTheEngineNeedsNoTestFramework: but for Helm, whose packages import testing
-// for a question that they ask of it (helm.sh/helm/v4/internal/version, v4.3.2).
+// The engine must not depend on a test framework. Helm is exempt, because it calls testing.Testing
+// (helm.sh/helm/v4/internal/version, v4.3.2).
 func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 	t.Parallel()
 	imports := importsBelow(t, "./workflow/engine")
@@ -128,7 +128,7 @@ func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 	}
 }
 
-// importsBelow lists what each package imports that a package of the module needs.
+// importsBelow returns the imports of a package and of all its dependencies.
 func importsBelow(t *testing.T, pkg string) map[string][]string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-json=ImportPath,Imports", pkg).Output()
@@ -150,7 +150,7 @@ func importsBelow(t *testing.T, pkg string) map[string][]string {
 	}
 }
 
-// heavy are what the program once had for a function or two, and what it costs.
+// heavy lists dependencies that the program must not link, each with its cost.
 var heavy = map[string]string{
 	"helm.sh/helm/v4/pkg/action":  "SQL drivers, a WASM runtime and an OCI client; harness/infra/component/helm releases charts",
 	"helm.sh/helm/v4/pkg/storage": "SQL drivers; harness/infra/component/helm keeps releases",
@@ -161,7 +161,7 @@ var heavy = map[string]string{
 	"google.golang.org/grpc":      "the proxies of istiod speak it, in a program of their own",
 }
 
-// TestTheProgramStaysLight: whoever clones it compiles all that it links.
+// Every user who builds from source compiles all that the program links.
 func TestTheProgramStaysLight(t *testing.T) {
 	t.Parallel()
 	program := matching(t, strings.TrimSuffix(module, "/"))[0]
@@ -182,8 +182,7 @@ func TestTheProgramStaysLight(t *testing.T) {
 	}
 }
 
-// TestGinkgoStaysInItsPlace: only the suite speaks Ginkgo, and the test by
-// which `go test ./drills` does.
+// Only package suite and the test behind `go test ./drills` may import Ginkgo.
 func TestGinkgoStaysInItsPlace(t *testing.T) {
 	t.Parallel()
 	ginkgo := func(path string) bool { return within(path, "github.com/onsi/ginkgo") }
@@ -198,8 +197,7 @@ func TestGinkgoStaysInItsPlace(t *testing.T) {
 	}
 }
 
-// TestPurePackagesAskNoClock: what is decided from a recording does not depend
-// on when, where or how often it is decided.
+// Judging a recording must not depend on when, where or how often it is done.
 func TestPurePackagesAskNoClock(t *testing.T) {
 	t.Parallel()
 	forbidden := map[string][]string{
@@ -222,7 +220,8 @@ func TestPurePackagesAskNoClock(t *testing.T) {
 	}
 }
 
-// uses lists where a file names one of the functions, by package path.
+// uses returns the positions where a file refers to one of the functions, which are keyed by
+// package.
 func uses(t *testing.T, file string, functions map[string][]string) []string {
 	t.Helper()
 	set := token.NewFileSet()

@@ -1,12 +1,11 @@
-// Package harness carries the sources of those of its packages that programs in
-// images are made of. Where reckon runs there may be no checkout to build them
-// from.
+// Package harness embeds the sources of the programs that run inside container images, because
+// Reckon must be able to build them without a checkout.
 package harness
 
 import "embed"
 
-// The whole of reckon-traffic, less its tests: a test of the toolchain compiles
-// what is listed here. Of the recording it has the types alone.
+// All non-test sources of reckon-traffic. A toolchain test compiles this list. Of package
+// recording, only the types are needed.
 //
 //go:embed recording/recording.go
 //go:embed infra/traffic/fleet.go infra/traffic/sink.go infra/traffic/tap.go infra/traffic/wire.go
@@ -19,5 +18,5 @@ import "embed"
 //go:embed infra/traffic/reckon-traffic/main.go
 var sources embed.FS
 
-// Sources are below the paths that they have in this package's directory.
+// Sources returns the embedded files, with paths relative to this directory.
 func Sources() embed.FS { return sources }

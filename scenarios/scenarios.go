@@ -65,7 +65,7 @@ func All() []scenario.Scenario {
 	}
 }
 
-// Names lists their names.
+// Names returns the names of all scenarios.
 func Names() []string {
 	var out []string
 	for _, s := range All() {
@@ -74,7 +74,7 @@ func Names() []string {
 	return out
 }
 
-// Get finds a scenario by name; the error names the nearest.
+// Get returns the scenario with a name. Its error suggests the closest name.
 func Get(name string) (scenario.Scenario, error) {
 	for _, s := range All() {
 		if s.Name() == name {
@@ -84,7 +84,7 @@ func Get(name string) (scenario.Scenario, error) {
 	return nil, fmt.Errorf("unknown scenario %q%s", name, suggest.Hint(name, Names()))
 }
 
-// Recorded is Get for recordings, which may also be of what was imported.
+// Recorded is like Get, but also knows the scenarios of imported recordings.
 func Recorded(name string) (scenario.Scenario, error) {
 	for _, s := range []scenario.Scenario{imported.Log{}, imported.Gauges{}} {
 		if s.Name() == name {

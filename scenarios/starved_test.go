@@ -15,7 +15,7 @@ import (
 func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 	for name, c := range map[string]struct {
 		broken bool
-		// every is how often the pod stands still for 70 ms.
+		// every is the interval at which the pod stalls for 70 ms.
 		every time.Duration
 		want  judge.Outcome
 	}{
@@ -39,7 +39,7 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 	}
 }
 
-// Both ran beside twenty times more work than the machine could do.
+// Both were recorded on a machine that was overloaded twentyfold.
 func TestProxiesThatPileUpTellNothing(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
 		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.Undecided || !strings.Contains(v.Reasons[0], "too slow to tell") {

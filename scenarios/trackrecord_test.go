@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
-// TestTrackRecord holds results/track-record.md against the public issues and the
-// committed verdicts, which TestBaselines holds against their recordings.
+// TestTrackRecord checks that results/track-record.md matches the public issues and the committed
+// verdicts.
 func TestTrackRecord(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
@@ -26,8 +26,8 @@ func TestTrackRecord(t *testing.T) {
 	wantCurrent(t, "../results/track-record.md", got.Bytes())
 }
 
-// TestBaselinesPage holds results/baselines/README.md against what is there, all of which
-// must be of cells that drills still have.
+// TestBaselinesPage checks that results/baselines/README.md lists all recordings, and that each
+// belongs to a cell of a current drill.
 func TestBaselinesPage(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
@@ -51,8 +51,8 @@ func issues(t *testing.T) []trackrecord.Issue {
 	return out
 }
 
-// TestCatalogue holds the catalogues of results against the drills and the committed
-// verdicts, and those that are not as predicted against their explanations.
+// TestCatalogue checks that the catalogues match the drills and the committed verdicts, and that
+// each mispredicted run has an explanation.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	for _, page := range []string{"../results/catalogue", "../results/kubernetes"} {
@@ -75,8 +75,8 @@ func TestCatalogue(t *testing.T) {
 	}
 }
 
-// wantCurrent compares a committed page with what is made today, and with -update
-// writes it anew.
+// wantCurrent compares a committed page with its generated content. With -update it rewrites the
+// page.
 func wantCurrent(t *testing.T, page string, got []byte) {
 	t.Helper()
 	if *update {
@@ -93,7 +93,7 @@ func wantCurrent(t *testing.T, page string, got []byte) {
 	}
 }
 
-// committed are all baselines.
+// committed returns the verdicts of all committed recordings.
 func committed(t *testing.T) []trackrecord.Recorded {
 	t.Helper()
 	files, err := filepath.Glob(baselines + "*/*/" + engine.VerdictFile)

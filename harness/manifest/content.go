@@ -1,6 +1,6 @@
 package manifest
 
-// Mapping is the mapping at a path of a manifest, nil if there is none.
+// MapAt returns the map at a path in a manifest, or nil.
 func Mapping(m map[string]any, path ...string) map[string]any {
 	for _, field := range path {
 		m, _ = m[field].(map[string]any)
@@ -8,14 +8,14 @@ func Mapping(m map[string]any, path ...string) map[string]any {
 	return m
 }
 
-// Text is the text at a path, "" if there is none.
+// StringAt returns the string at a path in a manifest, or "".
 func Text(m map[string]any, path ...string) string {
 	last := len(path) - 1
 	s, _ := Mapping(m, path[:last]...)[path[last]].(string)
 	return s
 }
 
-// Items are the mappings in a list.
+// MapsIn returns the maps in a list field.
 func Items(m map[string]any, field string) []map[string]any {
 	items, _ := m[field].([]any)
 	var out []map[string]any
@@ -27,7 +27,7 @@ func Items(m map[string]any, field string) []map[string]any {
 	return out
 }
 
-// names are the texts in a list.
+// stringsIn returns the strings in a list.
 func names(v any) []string {
 	items, _ := v.([]any)
 	var out []string

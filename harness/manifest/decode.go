@@ -35,7 +35,8 @@ func decode(text []byte) (value any, uniqueKeys bool, err error) {
 	return value, uniqueKeys, err
 }
 
-// plainValue is a value of YAML with the types that JSON's have: numbers are int64 or float64.
+// toJSONValue converts a decoded YAML value to the types of unstructured objects, in which numbers
+// are int64 or float64.
 func plainValue(value any) (any, error) {
 	var err error
 	switch v := value.(type) {
@@ -58,7 +59,7 @@ func plainValue(value any) (any, error) {
 			}
 		}
 	case string:
-		if !utf8.ValidString(v) { // as binary data may be
+		if !utf8.ValidString(v) { // !!binary data may not be UTF-8
 			return string([]rune(v)), nil
 		}
 	case int:

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestTextsAreReadAsKubernetesDoes: whatever is written, with pieces of YAML put together anyhow.
+// decode agrees with Kubernetes' parser on random combinations of YAML fragments.
 func TestTextsAreReadAsKubernetesDoes(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{

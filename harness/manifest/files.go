@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/manifests"
 )
 
-// extensions of the files that are read below a directory.
+// extensions are the file extensions that are read in a directory.
 var extensions = []string{".yaml", ".yml", ".json"}
 
 // Stdin is the path that stands for standard input.
@@ -35,38 +35,39 @@ const (
 	maxTotalSize = bounded.GiB
 )
 
-// stdin is read once: a run reads its fleet again when it begins.
+// stdin caches standard input, because a run reads its manifests again when it starts.
 var stdin = sync.OnceValues(func() ([]byte, error) { return bounded.ReadAll(os.Stdin, "it", MaxFileSize) })
 
-// reader finds files below a directory. What cannot be read is a problem of the fleet, and
-// ends nothing.
+// reader finds and reads manifest files. It records an unreadable file as a problem and continues.
 type reader struct {
 	repo  *repofs.FS
 	files []*file
 	size  bounded.Size // of all files
-	// rendered: somebody renders the charts, and so their files are not read. See Collect.
+	// skipCharts is set if the caller renders charts, so that their files are not read. See
+	// Collect.
 	rendered bool
 	charts   []chart
-	// seen are the files and directories that were found, by their paths without links.
+	// seen holds the real paths of the files and directories already visited.
 	seen map[string]bool
 }
 
-// file is what was found in a file.
+// file is a manifest file and the objects parsed from it.
 type file struct {
 	name string
 	text []byte
-	// namesOnly: of what does not say how a Rollout behaves the name will do.
+	// namesOnly limits parsing to the metadata of objects that do not affect a workload's
+	// behaviour.
 	namesOnly bool
 	Found
 }
 
-// chart is a directory with the numbers of its files.
+// chart is a chart directory and the range of its files in reader.files.
 type chart struct {
 	dir      string
 	from, to int
 }
 
-// found reads the files that were found.
+// parseAll parses the files that were read.
 func (r *reader) found() *Found {
 	each(len(r.files), func(i int) { r.files[i].parse() })
 	all := &Found{}
@@ -133,8 +134,8 @@ func (r *reader) missing(name string, err error) error {
 	return err
 }
 
-// shipped is a manifest of the examples, which shipped drills and pages name, where there
-// is no checkout.
+// shippedExample returns an embedded example manifest, so that shipped drills and documented
+// commands work without a checkout.
 func shipped(path string) ([]byte, bool) {
 	name, ok := strings.CutPrefix(strings.TrimPrefix(filepath.ToSlash(filepath.Clean(path)), "../"), "manifests/")
 	if !ok {
@@ -149,7 +150,7 @@ func (r *reader) add(name string, text []byte) {
 	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.rendered})
 }
 
-// directory reads what is in a directory, by name.
+// readDirectory reads a directory recursively, in order of name.
 func (r *reader) directory(name string) error {
 	from := len(r.files)
 	entries, err := r.repo.ReadDir(name)
@@ -168,11 +169,11 @@ func (r *reader) directory(name string) error {
 	return err
 }
 
-// chartFile makes a directory a Helm chart.
+// chartFile marks a directory as a Helm chart.
 const chartFile = "Chart.yaml"
 
-// sum puts one problem in place of those that the files of a chart have: its values are no
-// objects, nor are most templates.
+// summarizeProblems replaces the problems of a chart's files with a single one. Values files and
+// most templates are not valid manifests.
 func (c chart) sum(files []*file) {
 	count := 0
 	for _, f := range files {
@@ -186,7 +187,7 @@ func (c chart) sum(files []*file) {
 	}
 }
 
-// ofChart says whether Helm reads a file of a chart
+// isChartPart reports whether Helm reads a file of a chart
 // (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
 func ofChart(file string) bool {
 	top, _, below := strings.Cut(file, "/")
@@ -196,7 +197,7 @@ func ofChart(file string) bool {
 	return strings.HasPrefix(file, chartFile) || strings.HasPrefix(file, "values")
 }
 
-// visit reads a file or a directory. Links are followed, and nothing is read twice.
+// visit reads a file or a directory. It follows links and reads nothing twice.
 func (r *reader) visit(name string, entry fs.DirEntry) {
 	manifest := slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
 	linked := entry.Type()&fs.ModeSymlink != 0
@@ -248,10 +249,10 @@ func Unreadable(name string, err error) Remark {
 	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
 }
 
-// plain is a text as UTF-8 without a byte order mark, with line feeds alone: Windows'
-// editors and shells write others.
+// normalizeText converts a file to UTF-8 with LF line endings and no byte order mark. Editors and
+// shells on Windows write other forms.
 func plain(text []byte) ([]byte, error) {
-	text, err := strictyaml.UTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // a decoder would hide what is invalid behind it
+	text, err := strictyaml.UTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // decoding after a BOM would hide invalid bytes
 	if err != nil || !utf8.Valid(text) {
 		return nil, errors.New("is not UTF-8: save it in that encoding")
 	}

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// Locate is where a path in a drill file leads: from the file's directory or, where
-// nothing is there, from the working directory.
+// Locate resolves a path in a drill file. It tries the file's directory first, then the working
+// directory.
 func Locate(dir, path string) string {
 	if dir == "" || dir == "." || path == "" || path == Stdin || filepath.IsAbs(path) {
 		return path

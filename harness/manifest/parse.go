@@ -19,13 +19,13 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
-// document is one document of a file, with the line that it begins on.
+// document is one YAML document and the line of its file where it starts.
 type document struct {
 	line int
 	text []byte
 }
 
-// documents splits a file at its markers (https://yaml.org/spec/1.2.2/#92-streams).
+// splitDocuments splits a file at its document markers (https://yaml.org/spec/1.2.2/#92-streams).
 func documents(text []byte) []document {
 	var out []document
 	begin, current := 0, document{line: 1}
@@ -44,7 +44,7 @@ func documents(text []byte) []document {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' }
 
-// lineAt is the first line of a text, with its end.
+// firstLine returns the first line of text, including its newline.
 func lineAt(text []byte) []byte {
 	if i := bytes.IndexByte(text, '\n'); i >= 0 {
 		return text[:i+1]
@@ -52,7 +52,7 @@ func lineAt(text []byte) []byte {
 	return text
 }
 
-// trimmed leaves out comments, directives and empty lines at the begin.
+// trimmed returns the document without leading comments, directives and blank lines.
 func (d document) trimmed() document {
 	for len(d.text) > 0 {
 		line := lineAt(d.text)
@@ -64,8 +64,8 @@ func (d document) trimmed() document {
 	return d
 }
 
-// joined splits a document in which a top-level apiVersion or kind comes again: exports
-// that were put together without a marker. A parser would keep one of them.
+// splitConcatenated splits a document in which a top-level apiVersion or kind occurs again. This
+// happens when exports are concatenated without "---", and a parser would keep only one object.
 func (d document) joined() []document {
 	var out []document
 	seen := map[string]bool{}
@@ -84,7 +84,7 @@ func (d document) joined() []document {
 	return append(out, document{line, d.text[begin:]})
 }
 
-// topLevel is the field that a line without an indentation begins with, "" if none.
+// topLevelKey returns the key that an unindented line starts with, or "".
 func topLevel(line []byte) string {
 	if len(line) == 0 || isSpace(line[0]) {
 		return ""
@@ -96,14 +96,13 @@ func topLevel(line []byte) string {
 	return string(bytes.Trim(bytes.TrimSpace(name), `"'`))
 }
 
-// long are kinds that are longer than all the rest of a fleet, and of which nobody wants more
-// than the name.
+// bulkyKinds can be larger than all other manifests together, and only their names are needed.
 var long = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
-// telling are the kinds that say how a workload behaves: of others the name will do.
+// behaviourKinds affect how a workload behaves. For other kinds the name is enough.
 var telling = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet", "PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
 
-// kindOf is what a line says of a kind if that is plain, "" if not.
+// kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
 	_, value, _ := bytes.Cut(line, []byte(":"))
 	value, _, _ = bytes.Cut(value, []byte(" #"))
@@ -114,7 +113,7 @@ func kindOf(line []byte) string {
 	return kind
 }
 
-// short is the head of a document if only its name matters.
+// headerOnly reduces a document to apiVersion, kind and metadata if only its name matters.
 func (d document) short(namesOnly bool) document {
 	var head []byte
 	kind, within := "", false
@@ -138,7 +137,7 @@ func (d document) short(namesOnly bool) document {
 	return d
 }
 
-// parse reads the objects of a file, those of lists one by one.
+// parse parses the objects of a file and expands Lists.
 func (f *file) parse() {
 	text, err := plain(f.text)
 	if err != nil {
@@ -165,8 +164,8 @@ func (f *file) parse() {
 	}
 }
 
-// take keeps the objects of a document, and what is wrong with it. If the parser has seen that all
-// keys are unique, the text is not searched for duplicates.
+// addDocument records the objects and the error of a document. If the parser has seen that all keys
+// are unique, the text is not searched for duplicates.
 func (f *file) take(d document, values []any, uniqueKeys bool, err error) {
 	if err != nil {
 		f.Problems = append(f.Problems, d.problem(f.name, err))
@@ -194,7 +193,7 @@ func (f *file) keep(o Object, uniqueKeys bool) {
 	f.Objects = append(f.Objects, o)
 }
 
-// yaml reads a document of one value.
+// parseYAML parses a document and expands it if it is a List.
 func (d document) yaml() (values []any, uniqueKeys bool, err error) {
 	items, uniqueKeys, itemErr := d.items()
 	if items != nil {
@@ -216,9 +215,9 @@ func (d document) yaml() (values []any, uniqueKeys bool, err error) {
 // key of a Kubernetes object.
 var mayBeManifest = regexp.MustCompile(`(?m)\A\W|^["']?(apiVersion|kind|items)["']? *:`)
 
-// items reads a List item by item, as the parser takes forty times the memory of what it
-// reads at once. Nil: the document is none, or only to be understood as a whole. The error is
-// that of the first item that cannot be read alone.
+// parseListItems parses a List item by item, because the parser needs about 40 times the size of
+// what it reads at once. It returns nil if the document is not a List or can only be parsed as a
+// whole. The error is that of the first item that cannot be parsed alone.
 func (d document) items() (values []any, uniqueKeys bool, err error) {
 	header, pieces := d.pieces()
 	if len(pieces) == 0 {
@@ -247,7 +246,7 @@ func (d document) items() (values []any, uniqueKeys bool, err error) {
 	return flat(list), !slices.Contains(unique, false), nil
 }
 
-// each calls a function for all of n indices, on all processors.
+// parallelFor calls do for the indices 0 to n-1, using all processors.
 func each(n int, do func(i int)) {
 	var all sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
@@ -261,7 +260,8 @@ func each(n int, do func(i int)) {
 	all.Wait()
 }
 
-// pieces are the items of a List in block style, each as a list of one, and the rest.
+// splitList splits a block-style List into its items, each as a list of one, and the remaining
+// text.
 func (d document) pieces() (header []byte, items []document) {
 	begin, dash, within := document{}, -1, false
 	end := func(at int) {
@@ -291,14 +291,13 @@ func (d document) pieces() (header []byte, items []document) {
 	return header, items
 }
 
-// stream reads the values of a JSON text one after the other. The error comes with those
-// before it.
+// parseJSONStream parses consecutive JSON values. On an error it also returns the values before it.
 func stream(text []byte) ([]any, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var out []any
 	for {
-		if rest := (document{text: text[d.InputOffset():]}).trimmed(); len(rest.text) == 0 { // of which YAML's comments are no part
+		if rest := (document{text: text[d.InputOffset():]}).trimmed(); len(rest.text) == 0 { // YAML comments may follow the JSON
 			return out, nil
 		}
 		var content any
@@ -316,8 +315,8 @@ func stream(text []byte) ([]any, error) {
 	}
 }
 
-// flat are the objects of a value: those of lists, or itself. What a server keeps about
-// who wrote what is most of an export, and goes at once.
+// flatten expands Lists into their items. It drops managedFields at once, because they make up most
+// of an export.
 func flat(content any) []any {
 	items, list := content.([]any)
 	fields, _ := content.(map[string]any)
@@ -331,7 +330,7 @@ func flat(content any) []any {
 	kind, typed := strings.CutSuffix(Text(fields, "kind"), "List")
 	var out []any
 	for _, item := range items {
-		if o, ok := item.(map[string]any); ok && typed && kind != "" && o["kind"] == nil { // as a server lists them
+		if o, ok := item.(map[string]any); ok && typed && kind != "" && o["kind"] == nil { // a server omits the kind of items
 			o["apiVersion"], o["kind"] = fields["apiVersion"], kind
 		}
 		out = append(out, flat(item)...)
@@ -339,7 +338,7 @@ func flat(content any) []any {
 	return out
 }
 
-// object reads a manifest. Nil: there is nothing in it.
+// toObject converts a parsed document to an object. It returns nil for an empty document.
 func object(content any) (*unstructured.Unstructured, error) {
 	if content == nil { // comments only
 		return nil, nil
@@ -372,15 +371,15 @@ func object(content any) (*unstructured.Unstructured, error) {
 	return o, nil
 }
 
-// tabular finds the head of a table of kubectl.
+// kubectlTable matches the header of kubectl's table output.
 var tabular = regexp.MustCompile(`^(NAMESPACE\s+)?NAME\s`)
 
-// helm finds a placeholder of a Helm template by the objects and functions that only
-// Helm has (https://helm.sh/docs/chart_template_guide/builtin_objects/): analyses, and
-// annotations for agents, have others.
+// helmPlaceholder matches template actions that use Helm's own objects and functions
+// (https://helm.sh/docs/chart_template_guide/builtin_objects/). Analysis templates and annotations
+// for agents use {{ }} too.
 var helm = regexp.MustCompile(`\{\{[^}]*(\.(Values|Release|Chart|Capabilities|Files|Template)\b|\binclude\s)`)
 
-// lineOf finds the line that an error names, counted from the document's begin.
+// errorLine matches the line number in a parser error, which counts from the start of the document.
 var lineOf = regexp.MustCompile(`\bline (\d+): ?`)
 
 // splitLine returns the line that an error names, or 1, and the rest of its text.
@@ -396,7 +395,7 @@ func splitLine(err error) (line int, text string) {
 func (d document) problem(file string, err error) Remark {
 	line, text := splitLine(err)
 	if strings.HasPrefix(text, "yaml: ") {
-		for _, at := range []int{line, line - 1, 1} { // the parser may notice it later
+		for _, at := range []int{line, line - 1, 1} { // the parser may report the line after the cause
 			if why := strictyaml.Unseen(d.text, at); why != "" {
 				line, text = at, text+why
 				break

@@ -21,8 +21,8 @@ const (
 	isChart         = "is a Helm chart: render it first, with helm template"
 )
 
-// Hides says whether a problem may hide a Rollout: documents of other things do not, nor do
-// those that are there twice, see Fleet.Twins.
+// MayHideWorkload reports whether the document with this problem may contain a workload. Documents
+// that are not manifests do not, and duplicates are in Set.DuplicateRollouts.
 func (r Remark) Hides() bool {
 	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
 }

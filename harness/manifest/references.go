@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Reference is what a Rollout refers to.
+// Reference names an object that a workload depends on.
 type Reference struct {
 	Kind, Namespace, Name string
-	// MadeUp: where the fleet does not have it, an empty one does as well.
+	// CanBeStubbed reports that an empty object works as well if the real one is missing.
 	MadeUp bool
 }
 
@@ -19,10 +19,10 @@ func (r Reference) String() string {
 	return r.Kind + " " + r.Namespace + "/" + r.Name
 }
 
-// References are what a Rollout names in its strategy, its steps, its workloadRef and
-// its template, as far as the controller or the API server insist on it
-// (pkg/apis/rollouts/validation/validation_references.go, v1.9.2; the ServiceAccount
-// and Priority admission plugins).
+// References returns the objects that a Rollout's strategy, steps, workloadRef and pod template
+// name, and that the controller or the API server requires
+// (pkg/apis/rollouts/validation/validation_references.go, v1.9.2; the ServiceAccount and Priority
+// admission plugins).
 func References(ro Object) []Reference {
 	r := &referring{namespace: ro.GetNamespace()}
 	for _, strategy := range []string{"canary", "blueGreen"} {
@@ -50,11 +50,12 @@ func References(ro Object) []Reference {
 	return r.out
 }
 
-// Admission is what the pods of any workload name and a server insists on.
+// AdmissionReferences returns the objects that must exist before the API server admits a workload's
+// pods.
 func Admission(o Object) []Reference {
 	r := &referring{namespace: o.GetNamespace()}
 	r.pod(Mapping(o.Object, "spec", "template", "spec"))
-	r.pod(Mapping(o.Object, "template", "spec")) // a PodTemplate's
+	r.pod(Mapping(o.Object, "template", "spec")) // for a PodTemplate object
 	r.pod(Mapping(o.Object, "spec", "jobTemplate", "spec", "template", "spec"))
 	return r.out
 }
@@ -88,7 +89,7 @@ func (r *referring) routing(routing map[string]any) {
 	r.add("Service", Text(routing, "alb", "rootService"))
 }
 
-// virtualService may name one of another namespace: "name.namespace"
+// virtualService adds a reference that may point to another namespace, as "name.namespace"
 // (utils/istio/istio.go:40, v1.8.3).
 func (r *referring) virtualService(name string) {
 	namespace := r.namespace
@@ -120,7 +121,7 @@ func (r *referring) pod(spec map[string]any) {
 	r.put(Reference{Kind: "RuntimeClass", Name: Text(spec, "runtimeClassName"), MadeUp: true})
 }
 
-// Routers are the traffic routers that a Rollout names: "istio", "nginx", ...
+// Routers returns the traffic routers that a Rollout configures, such as "istio" or "nginx".
 func Routers(ro Object) []string {
 	var out []string
 	for router := range Mapping(ro.Object, "spec", "strategy", "canary", "trafficRouting") {

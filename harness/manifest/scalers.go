@@ -6,26 +6,24 @@ import (
 	"strings"
 )
 
-// A Scaler is an autoscaler: a HorizontalPodAutoscaler, or the ScaledObject of
-// KEDA that makes one.
+// Scaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
 type Scaler struct {
 	Object
-	// Least and Most are the replicas that it allows.
+	// Min and Max are the bounds of the replica count.
 	Least, Most int
-	// LeastAt and MostAt are the fields that say so.
+	// MinField and MaxField are the paths of the fields that set the bounds.
 	LeastAt, MostAt string
-	// Target is what it scales.
+	// Target is the workload that it scales.
 	Target Reference
 }
 
-// Scales says whether the object is its target.
+// Scales reports whether o is the autoscaler's target.
 func (s Scaler) Scales(o Object) bool {
 	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
 }
 
-// ScalerOf reads an autoscaler; false: the object is none. What is left out is as
-// the API says (autoscaling/v2, HorizontalPodAutoscalerSpec) and KEDA
-// (https://keda.sh/docs/latest/reference/scaledobject-spec/).
+// ScalerOf returns o as an autoscaler, and false if it is not one. Unset bounds get the defaults of
+// autoscaling/v2 and of KEDA (https://keda.sh/docs/latest/reference/scaledobject-spec/).
 func ScalerOf(o Object) (Scaler, bool) {
 	least, most, from := "minReplicas", "maxReplicas", Scaler{Object: o, Least: 1}
 	switch group := o.GroupVersionKind().Group; {
@@ -47,9 +45,9 @@ func ScalerOf(o Object) (Scaler, bool) {
 	return from, true
 }
 
-// Scaler is the autoscaler of a Rollout or one of the Workloads, nil if the fleet has none. Of
-// several, as where each environment has a directory of its own, it is the one that was rendered
-// with it, or whose file is nearest.
+// Scaler returns a workload's autoscaler, or nil. If there are several, as with one directory for
+// each environment, it prefers the one rendered with the workload, then the one in the nearest
+// file.
 func (f *Fleet) Scaler(w Object) *Scaler {
 	of := f.scalers[w.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.together(of[i].Object, w) {
@@ -58,7 +56,8 @@ func (f *Fleet) Scaler(w Object) *Scaler {
 	return nil
 }
 
-// together says whether an object is in a workload's environment: none of that name is nearer.
+// sameEnvironment reports whether o belongs to the workload w and not to another workload of that
+// name in a nearer file.
 func (f *Fleet) together(o, w Object) bool {
 	if o.Rendering != "" {
 		return o.Rendering == w.Rendering
@@ -67,8 +66,8 @@ func (f *Fleet) together(o, w Object) bool {
 	return o.File == w.File || !slices.ContainsFunc(f.namesakes[w.String()], func(file string) bool { return shared(o.File, file) > near })
 }
 
-// Referred is the object of a kind and name that a Rollout means, nil if the fleet has none. Of
-// several it is chosen as a Scaler is.
+// Resolve returns the object of a kind and name that a Rollout refers to, or nil. Among several it
+// chooses as Scaler does.
 func (f *Fleet) Referred(ro Object, kind, name string) *Object {
 	of := f.named[Reference{Kind: kind, Namespace: ro.GetNamespace(), Name: name}.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i] }, ro); i >= 0 {
@@ -77,8 +76,8 @@ func (f *Fleet) Referred(ro Object, kind, name string) *Object {
 	return nil
 }
 
-// nearestObject is the number of the object that was rendered with a Rollout, else of the one that was
-// read as it is and whose file is nearest; -1 of none.
+// nearestObject returns the index of the object that was rendered with a Rollout, or else of the
+// plain manifest in the nearest file. It returns -1 if n is 0.
 func nearestObject(n int, object func(i int) Object, ro Object) int {
 	out, best := -1, -1
 	for i := range n {
@@ -96,7 +95,7 @@ func nearestObject(n int, object func(i int) Object, ro Object) int {
 	return out
 }
 
-// shared is how many parts two paths begin with alike.
+// commonPrefixLength returns how many leading elements two paths share.
 func shared(a, b string) int {
 	x, y := strings.Split(a, "/"), strings.Split(b, "/")
 	n := 0

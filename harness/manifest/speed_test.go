@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 )
 
-// usual is a Rollout of the length that people's have.
+// usual is a Rollout of typical length.
 const usual = `apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata:
@@ -77,7 +77,7 @@ spec:
             app.kubernetes.io/name: cart
 `
 
-// BenchmarkRead is of a fleet of 10,000 Rollouts, each in a file with its Services.
+// BenchmarkRead reads 10,000 Rollouts, each in a file with its Services.
 func BenchmarkRead(b *testing.B) {
 	texts := map[string]string{}
 	for i := range 10_000 {

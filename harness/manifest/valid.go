@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// Flaw says why no API server or no controller takes a Rollout for one, "" if they may:
-// it is not rendered yet, a field has another type, or it is what the controller calls an
+// InvalidReason returns why the API server or the controller would reject a Rollout, or "". It
+// finds unrendered templates, fields of the wrong type, and specs that the controller calls
 // InvalidSpec.
 func Flaw(ro Object) string {
 	if unrendered(ro.Object) {
@@ -37,21 +37,21 @@ func Flaw(ro Object) string {
 	return ""
 }
 
-// Typed converts an object. The error names the field that has another type than the API's,
-// which that of a conversion does not.
+// Convert converts an unstructured object to its API type. Unlike the standard converter, it names
+// the field that has the wrong type.
 func Typed(object map[string]any, into any) error {
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
 	if err == nil {
 		return nil
 	}
-	raw, _ := json.Marshal(object) // was read from YAML
+	raw, _ := json.Marshal(object) // anything read from YAML can be marshalled
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(raw, into)); ok {
 		return fmt.Errorf("%s is a %s, expected %s", wrong.Field, wrong.Value, wrong.Type)
 	}
 	return err
 }
 
-// unrendered says whether a text in a value is one that Helm should have replaced.
+// isUnrendered reports whether any string in v still holds a Helm template action.
 func unrendered(v any) bool {
 	switch v := v.(type) {
 	case string:
@@ -68,7 +68,7 @@ func unrendered(v any) bool {
 	return false
 }
 
-// invalid is the first of the rules that a spec breaks, of those that people break
+// specViolation returns the first commonly broken validation rule that a spec breaks, or ""
 // (pkg/apis/rollouts/validation/validation.go:98, v1.8.3).
 func invalid(spec *v1alpha1.RolloutSpec) string {
 	canary, blueGreen := spec.Strategy.Canary, spec.Strategy.BlueGreen
@@ -104,7 +104,7 @@ func invalid(spec *v1alpha1.RolloutSpec) string {
 	return ""
 }
 
-// StepKinds are the fields of a canary step, as a message lists them.
+// StepKinds lists the fields of a canary step, for use in messages.
 const StepKinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
 
 func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
@@ -121,7 +121,7 @@ func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 		most = *canary.TrafficRouting.MaxTrafficWeight
 	}
 	for i, step := range canary.Steps {
-		if step == (v1alpha1.CanaryStep{}) { // the API server drops a field that is misspelt
+		if step == (v1alpha1.CanaryStep{}) { // the API server drops misspelt fields
 			return fmt.Sprintf(".steps[%d] has none of %s", i, StepKinds)
 		}
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > most) {

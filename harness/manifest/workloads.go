@@ -7,28 +7,28 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// Workloads are what Kubernetes' own controllers look after, and what that needs.
+// Workloads holds the objects that Kubernetes' built-in controllers manage, and their dependencies.
 type Workloads struct {
-	// Objects are in the order in which they are made.
+	// Objects are in the order in which they must be created.
 	Objects []Object
-	// Keda are its autoscalers, which are left out.
+	// ScaledObjects are KEDA's autoscalers, which are not created.
 	Keda []Object
-	// LeftOut are objects that somebody else makes or that simulated pods do without,
-	// Problems what could not be read.
+	// LeftOut lists objects that have an owner or that simulated pods do not need. Problems lists
+	// unreadable documents.
 	LeftOut, Problems []Remark
-	// Digest identifies the objects, with their places.
+	// Digest is a hash of the objects and their locations.
 	Digest string
 }
 
-// own are the kinds of Workloads with their API groups, in the order in which they are made.
+// builtinKinds are the kinds in Workloads with their API groups, in creation order.
 var own = []struct{ kind, group string }{
 	{"Namespace", ""}, {"PriorityClass", "scheduling.k8s.io"}, {"ServiceAccount", ""}, {"Service", ""}, {"PodDisruptionBudget", "policy"},
 	{"Deployment", "apps"}, {"ReplicaSet", "apps"}, {"StatefulSet", "apps"}, {"DaemonSet", "apps"}, {"Job", "batch"}, {"CronJob", "batch"},
 	{"HorizontalPodAutoscaler", "autoscaling"},
 }
 
-// ReadWorkloads reads as Read does. The error is for a path that cannot be read or has
-// nothing that makes pods.
+// ReadWorkloads is like Read for built-in workloads. It fails if the path is unreadable or has
+// nothing that creates pods.
 func ReadWorkloads(path, namespace string) (*Workloads, error) {
 	found, err := find(path, namespace)
 	if err != nil {
@@ -46,7 +46,7 @@ func makesPods(o Object) bool {
 	return group == "apps" || group == "batch"
 }
 
-// WorkloadsOf are objects that were made and not read.
+// NewWorkloads returns the workloads among generated objects.
 func WorkloadsOf(objects []*unstructured.Unstructured, namespace string) *Workloads {
 	all := make([]Object, len(objects))
 	for i, o := range objects {

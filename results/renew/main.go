@@ -1,6 +1,6 @@
-// Command renew takes the runs of `make baselines` over into results/baselines. Of a run
-// that answers as the committed one does nothing is written: recordings are most of a
-// clone, and each that is replaced makes it larger for good.
+// Command renew copies the runs of `make baselines` into results/baselines. It skips a run whose
+// results equal those of the committed one, because recordings make up most of a clone and every
+// replacement stays in the history.
 package main
 
 import (
@@ -34,7 +34,7 @@ func main() {
 	}
 }
 
-// renew takes over what is new in a directory of results, and tells it.
+// renew copies the new and changed runs of a results directory and prints their paths.
 func renew(out io.Writer, from, baselines string) error {
 	recordings, err := filepath.Glob(filepath.Join(from, engine.RunsDir, "*Z-*", engine.RecordingFile))
 	if err != nil || len(recordings) == 0 {
@@ -63,7 +63,7 @@ func renew(out io.Writer, from, baselines string) error {
 	return nil
 }
 
-// take copies what is committed of a run.
+// copyRun copies a run's recording and verdict.
 func take(to, from engine.RunDir) error {
 	if err := os.MkdirAll(string(to), 0o755); err != nil {
 		return err
@@ -77,8 +77,8 @@ func take(to, from engine.RunDir) error {
 	return nil
 }
 
-// alike says whether two runs are of the same and answer the same. A run that is not
-// there is like none.
+// sameResults reports whether two runs have the same cell and results. It is false if the committed
+// run does not exist.
 func alike(committed, run engine.RunDir) (bool, error) {
 	was, err := answerOf(committed)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -91,8 +91,8 @@ func alike(committed, run engine.RunDir) (bool, error) {
 	return bytes.Equal(was, is), err
 }
 
-// answerOf is what a run was of, what was predicted of it, and what became of that. What
-// was measured is no part of it: no two runs measure the same.
+// resultKey encodes a run's cell, predictions and statuses. It omits measured values, which differ
+// in every run.
 func answerOf(run engine.RunDir) ([]byte, error) {
 	h, err := engine.ReadHeader(run)
 	if err != nil {

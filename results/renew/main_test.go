@@ -15,13 +15,13 @@ const (
 	name      = "rollback-window-abort-abort-argo-rollouts-v1.8.2-1"
 )
 
-// A run replaces the committed one where it answers otherwise, and only there.
+// A run replaces the committed one only if its results differ.
 func TestRenewTakesWhatAnswersOtherwise(t *testing.T) {
 	t.Parallel()
 	const again = "rollback-window-abort-abort-argo-rollouts-v1.8.2-2" // the same cell on another day
 	for what, c := range map[string]struct {
-		committed string // the run that is there under the name, if any
-		old, new  string // a change of its verdict
+		committed string // the existing run with that name, if any
+		old, new  string // an edit of its verdict
 		taken     bool
 	}{
 		"the same answer":       {again, "", "", false},

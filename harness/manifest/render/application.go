@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// application is what an Application of Argo CD says of what it deploys
+// application holds the fields of an Argo CD Application that select what it deploys
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/).
 type application struct {
 	Spec struct {
@@ -50,7 +50,7 @@ type source struct {
 	Plugin map[string]any `json:"plugin"`
 }
 
-// deployment is one source of an Application.
+// appSource is one source of an Application, with its context.
 type deployment struct {
 	manifest.Object
 	source
@@ -60,12 +60,12 @@ type deployment struct {
 	at []string
 }
 
-// isArgo says whether an object is of a kind of Argo CD.
+// isArgo reports whether an object has the given Argo kind.
 func isArgo(o manifest.Object, kind string) bool {
 	return o.GetKind() == kind && o.GroupVersionKind().Group == "argoproj.io"
 }
 
-// take keeps objects that were read or made, and plans what the Applications among them deploy.
+// addObjects records objects and plans what the Applications among them deploy.
 func (p *planner) take(objects []manifest.Object) {
 	var all []manifest.Object
 	for _, o := range objects {
@@ -83,12 +83,12 @@ func (p *planner) take(objects []manifest.Object) {
 	}
 }
 
-// problem notes what is wrong with an object, on the line of a field.
+// addProblem records an error in an object, at the line of a field.
 func (p *planner) problem(o manifest.Object, text string, field ...string) {
 	p.found.Problems = append(p.found.Problems, notRendered(o, text, field))
 }
 
-// unseen notes that an object is about something that is not here.
+// addUnavailable records that an object deploys something that is not in the repository.
 func (p *planner) unseen(o manifest.Object, text string, field ...string) {
 	p.found.Unseen = append(p.found.Unseen, notRendered(o, text, field))
 }
@@ -97,12 +97,12 @@ func notRendered(o manifest.Object, text string, field []string) manifest.Remark
 	return manifest.Remark{Place: fmt.Sprintf("%s:%d", o.File, o.Find(field...).Line), Text: fmt.Sprintf("%s is not rendered: %s", o, text)}
 }
 
-// elsewhere is the error for what another repository has.
+// remoteError is the error for a source in another repository.
 type elsewhere string
 
 func (e elsewhere) Error() string { return string(e) }
 
-// deploy plans the renderings of an Application.
+// planApplication plans the renderings of an Application.
 func (p *planner) deploy(o manifest.Object) {
 	var app application
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &app); err != nil {
@@ -127,12 +127,13 @@ func (p *planner) deploy(o manifest.Object) {
 	}
 }
 
-// source plans the rendering of one source. The error is with the field that it is about.
+// planSource plans the rendering of one source. With an error it returns the path of the field at
+// fault.
 func (p *planner) source(d deployment) (field []string, err error) {
 	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
 	switch {
 	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
-		return nil, nil // only others' values are there
+		return nil, nil // this source only provides values files
 	case d.Chart != "":
 		return []string{"chart"}, elsewhere(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes", d.Chart, public(d.RepoURL)))
 	case !d.is(d.RepoURL):
@@ -165,12 +166,12 @@ func (p *planner) source(d deployment) (field []string, err error) {
 	return nil, nil
 }
 
-// manifests gives objects that are kept as they are the namespace to which they are deployed, and
-// reads them if nobody did.
+// addManifests reads a directory of plain manifests unless it was read already, and sets the
+// Application's destination namespace on its objects.
 func (p *planner) manifests(dir string, d deployment) error {
 	within := func(o manifest.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
 	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
-		p.seen[dir] = true // it may name itself
+		p.seen[dir] = true // an Application may deploy its own directory
 		more, err := manifest.Collect(p.charts.repo, dir)
 		if err != nil {
 			return err
@@ -186,7 +187,7 @@ func (p *planner) manifests(dir string, d deployment) error {
 	return nil
 }
 
-// variable finds those that Argo CD sets
+// buildVariable matches the environment variables that Argo CD sets
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/).
 var variable = regexp.MustCompile(`\$\{?(ARGOCD_APP_\w+)\}?`)
 
@@ -204,7 +205,7 @@ func (d deployment) env(text string) string {
 	})
 }
 
-// public is an address without a password.
+// withoutCredentials removes the user and password from a URL.
 func public(address string) string {
 	scheme, rest, ok := strings.Cut(address, "://")
 	if !ok {

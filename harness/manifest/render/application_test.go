@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// app is an Application with fields of its source.
+// app returns an Application with the given source fields.
 func app(name, source string) string {
 	return fmt.Sprintf(`apiVersion: argoproj.io/v1alpha1
 kind: Application
@@ -167,7 +167,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 	}
 }
 
-// TestApplicationsNameFilesFromTheTop of their repository, wherever one stands.
+// Paths in an Application are relative to the repository's root, wherever check runs.
 func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 	t.Parallel()
 	dir := write(t, beside(base, map[string]string{

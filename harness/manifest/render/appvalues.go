@@ -15,8 +15,7 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// valuesOf adds to a rendering what an Application says of values, in the order in which each
-// takes the place of those before it
+// addAppValues adds an Application's values to a rendering, in increasing precedence
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/helm/#helm-value-precedence).
 func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err error) {
 	for i, entry := range d.Helm.ValueFiles {
@@ -54,7 +53,7 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 			parse = strvals.ParseIntoString
 		}
 		text := d.env(one.Value)
-		if !strings.HasPrefix(text, "{") || !strings.HasSuffix(text, "}") { // a list
+		if !strings.HasPrefix(text, "{") || !strings.HasSuffix(text, "}") { // {a,b} is a list, whose commas stay
 			text = comma.ReplaceAllString(text, `$1\,`)
 		}
 		set := func(into map[string]any) error { return parse(one.Name+"="+text, into) }
@@ -70,10 +69,10 @@ func (p *planner) valuesOf(d deployment, r *rendering) (field []string, err erro
 	return nil, nil
 }
 
-// comma finds those that are not escaped.
+// comma matches a comma that is not escaped.
 var comma = regexp.MustCompile(`(^|[^\\]),`)
 
-// below finds paths in a part of the Application.
+// helmFieldFinder returns a function that finds positions below a field of the source's helm block.
 func (d deployment) below(field string) func(path ...string) yamlpos.Place {
 	above, find := slices.Concat(d.at, []string{"helm", field}), d.Finder()
 	return func(path ...string) yamlpos.Place {
@@ -83,7 +82,8 @@ func (d deployment) below(field string) func(path ...string) yamlpos.Place {
 	}
 }
 
-// parameter finds the paths that a parameter sets, or of which it sets a part.
+// parameterFinder returns a function that maps every path that a parameter sets, wholly or in part,
+// to the parameter's line.
 func parameter(name string, line int) func(path ...string) yamlpos.Place {
 	set := yamlpos.Path(strings.ReplaceAll(name, `\.`, "\x00"))
 	for i := range set {
@@ -98,8 +98,8 @@ func parameter(name string, line int) func(path ...string) yamlpos.Place {
 	}
 }
 
-// valueFiles are the files that an entry names. With wildcards they are several, in the order in
-// which Argo CD takes them, without those that have an entry of their own.
+// valueFiles returns the files of a valueFiles entry. It expands wildcards in Argo CD's order and
+// skips files that have their own entry.
 func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 	name, err := d.valueFile(entry)
 	if err != nil {
@@ -118,7 +118,7 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 	}
 	named := map[string]bool{}
 	for _, other := range d.Helm.ValueFiles {
-		file, _ := d.valueFile(other) // its error is said when it is its turn
+		file, _ := d.valueFile(other) // its error is reported when that entry is processed
 		named[file] = true
 	}
 	var out []string
@@ -134,8 +134,8 @@ func (p *planner) valueFiles(d deployment, entry string) ([]string, error) {
 	return out, nil
 }
 
-// valueFile is the path that an entry means: relative to the source's path, to the repository, or
-// to that of another source.
+// valueFile resolves an entry relative to the source's path, the repository's root, or a $ref
+// source.
 func (d deployment) valueFile(entry string) (string, error) {
 	name, above := d.env(entry), path.Join(d.root, d.env(d.source.Path))
 	if ref, rest, ok := strings.Cut(entry, "/"); ok && strings.HasPrefix(ref, "$") {
@@ -159,7 +159,7 @@ func (d deployment) valueFile(entry string) (string, error) {
 	return name, nil
 }
 
-// nested orders files by name, those of a directory before those below it.
+// compareFilesFirst orders paths by name, with the files of a directory before its subdirectories.
 func nested(a, b string) int {
 	x, y := strings.Split(a, "/"), strings.Split(b, "/")
 	for i := range min(len(x), len(y)) {

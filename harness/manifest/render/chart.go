@@ -31,7 +31,7 @@ const (
 	subcharts  = "charts"
 )
 
-// charts are those of a repository, each loaded once.
+// chartCache loads each chart of a repository once.
 type charts struct {
 	repo *repofs.FS
 	helm *helmPool
@@ -41,19 +41,19 @@ type charts struct {
 	// problems are the dependencies that are missing.
 	problems []manifest.Remark
 	size     int // of all texts, in bytes
-	// files are where the texts of charts stand, same those that are known by what they say, and
-	// archives the charts in them.
+	// files maps chart files to their source files. same and archives index files and packed charts
+	// by content.
 	files    map[*common.File]*file
 	same     map[digest]*file
 	archives map[digest]*chart.Chart
 
 	mu sync.Mutex
-	// values are those that charts have themselves.
+	// values caches the parsed values.yaml of each chart.
 	values map[*common.File]*values
 	marked map[*common.File]*common.File
-	// numbered are where the marked templates stand, by the numbers in their marks.
+	// numbered lists the source files of marked templates, indexed by the number in their marks.
 	numbered []*file
-	// rules are what is known of templates, by their lines.
+	// rules caches whether a value affects a field, for each template line.
 	rules map[string]bool
 }
 
@@ -63,24 +63,24 @@ type chartKey struct {
 	copied   bool
 }
 
-// digest is that of a text.
+// digest is the hash of a file's content.
 type digest = [sha256.Size]byte
 
-// file is where somebody edits a text. Copies, as charts below others are, are one with what they
-// were copied from, if that is there, and with each other.
+// file is a source file that a user can edit. Identical vendored copies share one file, which is
+// the original if the repository has it.
 type file struct {
 	name   string
 	copied bool
-	// readers are how many renderings take it.
+	// readers is the number of renderings that use the file.
 	readers int
 }
 
-// loaded is a chart for any number of renderings.
+// loadedChart is a chart that any number of renderings can share.
 type loaded struct {
 	dir   string
 	chart *chart.Chart
 	err   error
-	// used are the directories of charts that it has from beside it.
+	// used lists the directories of its file:// dependencies.
 	used  []string
 	usage usage
 }
@@ -93,8 +93,7 @@ func newCharts(repo *repofs.FS, helm *helmPool, timeout time.Duration) *charts {
 	}
 }
 
-// load reads a chart that somebody keeps, and those that it depends on, as far as they are in the
-// repository.
+// load reads a chart and those of its dependencies that are in the repository.
 func (c *charts) load(dir string) *loaded { return c.once(dir, false) }
 
 func (c *charts) once(dir string, copied bool) *loaded {
@@ -102,7 +101,7 @@ func (c *charts) once(dir string, copied bool) *loaded {
 	if there := c.all[key]; there != nil {
 		return there
 	}
-	out := &loaded{dir: dir, err: errors.New("it depends on itself")} // until it is loaded
+	out := &loaded{dir: dir, err: errors.New("it depends on itself")} // a recursive load sees this error
 	c.all[key] = out
 	var err error
 	if out.chart, err = c.read(dir); err == nil {
@@ -191,7 +190,7 @@ func (l *loaded) addSubchart(sub *chart.Chart) error {
 	return checkChartSize(l.chart)
 }
 
-// archive loads a packed chart, of which each service of a fleet may have one.
+// archive loads a packed chart. It caches by content, because many services vendor the same one.
 func (c *charts) archive(name string) (*chart.Chart, error) {
 	text, err := c.repo.ReadFile(name, maxChartSize)
 	if err != nil {
@@ -216,7 +215,7 @@ func (c *charts) archive(name string) (*chart.Chart, error) {
 	return out, nil
 }
 
-// place records which files the texts of a chart and its subcharts come from.
+// recordFiles records the source files of a chart and its subcharts.
 func (c *charts) place(of *chart.Chart, dir string, copied bool) {
 	for _, f := range slices.Concat(of.Raw, of.Templates) {
 		c.files[f] = c.file(of.Name(), path.Join(dir, f.Name), f, copied)
@@ -236,14 +235,14 @@ func (c *charts) file(chart, name string, f *common.File, copied bool) *file {
 	case there.name == name || copied:
 	case there.copied:
 		there.name, there.copied = name, false
-	default: // two that are kept apart
+	default: // two originals with equal content stay separate
 		return &file{name: name}
 	}
 	return there
 }
 
-// depend looks for the dependencies that are not below charts/. Those that stand beside the
-// chart are taken from there, as `helm dependency build` copies them.
+// addLocalDependencies resolves the dependencies that are not below charts/. It takes file://
+// dependencies from their directories, as `helm dependency build` would, and reports the others.
 func (c *charts) depend(l *loaded) error {
 	for i, want := range l.chart.Metadata.Dependencies {
 		if slices.ContainsFunc(l.chart.Dependencies(), func(there *chart.Chart) bool {
@@ -276,18 +275,18 @@ func (c *charts) depend(l *loaded) error {
 	return nil
 }
 
-// line is that of a field of Chart.yaml.
+// line returns the line of a field in Chart.yaml.
 func (l *loaded) line(field ...string) int {
 	for _, f := range l.chart.Raw {
 		if f.Name == chartFile {
-			text, _ := yamlpos.Parse(f.Data, 1) // Helm has read it
+			text, _ := yamlpos.Parse(f.Data, 1) // Helm has parsed it
 			return text.Find(field...).Line
 		}
 	}
 	return 1
 }
 
-// count notes that there is one rendering more of a chart.
+// countRendering records one more rendering of a chart and its subcharts.
 func (c *charts) count(of *chart.Chart) {
 	for _, f := range of.Raw {
 		if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {
@@ -299,8 +298,8 @@ func (c *charts) count(of *chart.Chart) {
 	}
 }
 
-// copied is a chart that a rendering may change: Helm takes out of it what is switched off,
-// and puts in what is imported.
+// cloneChart returns a copy that Helm may modify: it removes disabled subcharts and adds imported
+// values.
 func copied(c *chart.Chart) *chart.Chart {
 	out, metadata := *c, *c.Metadata
 	metadata.Dependencies = nil

@@ -14,10 +14,10 @@ import (
 	"strings"
 )
 
-// State is a commit's files in a directory of their own, as they were written: neither the
-// repository nor what is checked out is touched.
+// Snapshot is a temporary copy of a commit's files. Creating it changes neither the repository nor
+// the working tree.
 type State struct {
-	// Dir has what the directory had from which it was made: Options.Dir for the same paths.
+	// Dir corresponds to the directory that was passed to Checkout. Use it as Options.Dir.
 	Dir string
 	top string
 }
@@ -25,11 +25,11 @@ type State struct {
 // Remove deletes the files.
 func (s *State) Remove() error { return os.RemoveAll(s.top) }
 
-// maxFile bounds the files of a commit, in bytes: larger ones are no manifests.
+// maxFile is the size limit of a file in the commit, in bytes. Larger files are skipped.
 const maxFile = 8 << 20
 
-// Checkout takes a commit, branch or tag from the repository that a directory is in, "" for the
-// working one. Nothing is fetched. It needs git.
+// Checkout copies a commit, branch or tag of the repository that contains dir; an empty dir is the
+// working directory. It needs git and fetches nothing.
 func Checkout(ctx context.Context, dir, commit string) (*State, error) {
 	g := git{ctx, dir}
 	at, err := g.run(nil, "rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir")
@@ -63,7 +63,7 @@ type blob struct {
 	link     bool
 }
 
-// blobs reads a list of `git ls-tree -l -z`.
+// parseTree parses the output of `git ls-tree -l -z`.
 func blobs(list []byte) []blob {
 	var out []blob
 	for line := range strings.SplitSeq(string(list), "\x00") {
@@ -84,7 +84,8 @@ type git struct {
 	dir string
 }
 
-// command is one that finds the repository by its directory, also in a hook, and speaks to nobody.
+// command returns a git command that never uses the network or prompts. It finds the repository by
+// its directory, even inside a Git hook.
 func (g git) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(g.ctx, "git", args...)
 	cmd.Dir = g.dir
@@ -115,7 +116,7 @@ func (g git) failed(err error, said string) error {
 	return fmt.Errorf("git: %w: %s", err, first)
 }
 
-// write puts files into a directory. None leaves it, whatever it is called.
+// write writes files into dir. No path can escape from dir.
 func (g git) write(files []blob, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -142,15 +143,15 @@ func (g git) write(files []blob, dir string) error {
 			break
 		}
 	}
-	_, _ = io.Copy(io.Discard, from) // else it would wait to be read
+	_, _ = io.Copy(io.Discard, from) // git blocks until its output is read
 	if ended := g.failed(cmd.Wait(), stderr.String()); ended != nil {
 		return ended
 	}
 	return err
 }
 
-// write takes the file from what `git cat-file --batch` gives: a line with its size, the text,
-// and a line's end.
+// write copies one file from the output of `git cat-file --batch`: a header line with the size, the
+// content, and a newline.
 func (f blob) write(root *os.Root, from *bufio.Reader, workTree string) error {
 	line, err := from.ReadString('\n')
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// commit makes a repository of a directory, or adds to it, and gives the commit's id.
+// commit commits everything in dir, creating the repository if needed, and returns the commit id.
 func commit(t *testing.T, dir string) string {
 	t.Helper()
 	var out []byte
@@ -27,8 +27,7 @@ func commit(t *testing.T, dir string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// TestTwoStatesOfARepository: what was committed is rendered beside what stands there now, with
-// the same names, and nothing else changes.
+// A commit and the working tree render with the same file names, each with its own values.
 func TestTwoStatesOfARepository(t *testing.T) {
 	t.Parallel()
 	dir := write(t, beside(base, map[string]string{

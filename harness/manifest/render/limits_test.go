@@ -144,7 +144,7 @@ func TestUsageOfAllReleasesIsLimited(t *testing.T) {
 	}
 }
 
-// aliases are lists of nine of the list before.
+// aliases returns YAML lists, each with nine aliases of the previous one.
 func aliases(names string) string {
 	var out strings.Builder
 	for i := 1; i < len(names); i++ {
@@ -153,7 +153,7 @@ func aliases(names string) string {
 	return out.String()
 }
 
-// TestAChartThatDoesNotEndIsNotTriedAgain for each of its services.
+// A chart that exceeds a limit is not rendered again for each of its services.
 func TestAChartThatDoesNotEndIsNotTriedAgain(t *testing.T) {
 	t.Parallel()
 	files := beside(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}", "x/x.yaml": plain("till")})
@@ -167,7 +167,7 @@ func TestAChartThatDoesNotEndIsNotTriedAgain(t *testing.T) {
 	}
 }
 
-// TestLinksAndPipesInAChart: a directory in itself is read once, and a pipe is not waited for.
+// A directory that links to itself is read once, and a named pipe does not block.
 func TestLinksAndPipesInAChart(t *testing.T) {
 	t.Parallel()
 	dir := write(t, base)

@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// marks say which line of which template writes a field of an object.
+// lineMap maps the fields of a rendered object to the template lines that wrote them.
 type marks struct {
 	find func(path ...string) yamlpos.Place
-	// lines are those of the text that has the object; some have no mark.
+	// lines has the origin of each output line. Lines without a mark have the zero value.
 	lines []Origin
-	// template is for what no marked line writes.
+	// template is the origin of fields that no marked line wrote.
 	template Origin
 }
 
@@ -34,8 +34,8 @@ func (m marks) of(want []string) Origin {
 	return m.template
 }
 
-// mark renders an object from templates that mark what they write. Not ok if they then give
-// something else, as some compare or cut texts.
+// mapLines renders the object with marked templates. It returns false if the marks change the
+// output, which happens when a template compares or truncates text.
 func (t *trace) mark(c *chart.Chart) (marks, bool) {
 	out := marks{template: t.source(c, t.template).origin(1, nil)}
 	files, err := t.run(t.charts.marks(c), t.with(nil), true)
@@ -58,7 +58,7 @@ func (t *trace) mark(c *chart.Chart) (marks, bool) {
 	return out, found.Objects[t.item].GetKind() == t.object["kind"]
 }
 
-// marks is a chart whose templates mark what they write.
+// withMarks returns a copy of a chart whose templates mark each field with its line.
 func (c *charts) marks(of *chart.Chart) *chart.Chart {
 	out := *of
 	out.Templates = make([]*common.File, len(of.Templates))
@@ -83,7 +83,7 @@ func (c *charts) markedFile(f *common.File) *common.File {
 	return c.marked[f]
 }
 
-// marker is the line that a mark names.
+// markOrigin returns the template line that a mark stands for.
 func (c *charts) marker(file, line string) Origin {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,7 +95,8 @@ func (c *charts) marker(file, line string) Origin {
 	return c.numbered[i].origin(n, nil)
 }
 
-// only is a chart without the templates that another one cannot need.
+// onlyTemplate returns a copy of a chart with just one template and the helpers that it may
+// include.
 func only(of *chart.Chart, template string) *chart.Chart {
 	out := *of
 	out.Templates = nil

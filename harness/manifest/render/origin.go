@@ -11,20 +11,20 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// Origin is the text that decides a field of an object: who wants it otherwise edits it there.
+// Origin is the line that a user must edit to change a field of a rendered object.
 type Origin struct {
 	File string
 	Line int
-	// Field is the path there: "canary.steps" in a values file, the object's own in a manifest
-	// and in a template.
+	// Field is the path in that file, such as "canary.steps" in a values file. In a manifest or a
+	// template it is the object's own path.
 	Field string
-	// Shared: other releases have it from there too.
+	// Shared reports that other releases use the same file.
 	Shared bool
 }
 
-// Origin says what decides a field such as "spec.strategy.canary.steps[2]". For one that is not
-// set that is what could set it: the value for which a chart leaves it out, or else the nearest
-// field around it.
+// Origin returns the line that determines a field such as "spec.strategy.canary.steps[2]". For an
+// unset field it returns the value that makes the chart omit it, or else the nearest enclosing
+// field.
 func (s *Source) Origin(o manifest.Object, field string) Origin {
 	want := yamlpos.Path(field)
 	at, rendered := s.origins[o.Unstructured]
@@ -35,7 +35,8 @@ func (s *Source) Origin(o manifest.Object, field string) Origin {
 	return s.trace(at, o.Object).decides(want)
 }
 
-// trace is that of an object. The last ones are kept: people ask for several fields of one.
+// trace returns the trace of an object. It caches the latest ones, because callers look up several
+// fields of each object.
 func (s *Source) trace(at origin, object map[string]any) *trace {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,8 +51,8 @@ func (s *Source) trace(at origin, object map[string]any) *trace {
 	return t
 }
 
-// written is where a path of the values was written last, and by which of the release's values,
-// from 1; 0 is the chart. The first fields of the path, as many as are known, are there.
+// lastWriter returns the origin that last set a values path, and the 1-based index of that values
+// source; 0 is the chart itself. The first known elements of the path must exist there.
 func (t *trace) written(want []string, known int) (Origin, int) {
 	for _, path := range globals(want) {
 		known := known - len(want) + len(path)
@@ -78,8 +79,8 @@ func decides(found yamlpos.Place, known int) bool {
 	return found.Depth > 0 && (found.Depth >= known || found.Final)
 }
 
-// globals are the paths that make a path in a chart below another: its globals are those of
-// the charts above it first.
+// globals returns the paths that can set a subchart's value. A parent's globals take precedence, so
+// they come first.
 func globals(want []string) [][]string {
 	at := slices.Index(want, common.GlobalKey)
 	var out [][]string
@@ -89,7 +90,7 @@ func globals(want []string) [][]string {
 	return append(out, want)
 }
 
-// inherited is where a chart writes a path of its values: itself, or a chart below it.
+// chartDefault returns where the values.yaml of a chart or its subcharts sets a path.
 func (c *charts) inherited(of *chart.Chart, want []string, known int) (Origin, bool) {
 	for _, f := range of.Raw {
 		if f.Name != valuesFile {
@@ -107,22 +108,22 @@ func (c *charts) inherited(of *chart.Chart, want []string, known int) (Origin, b
 	return Origin{}, false
 }
 
-// own are the values that a chart has itself.
+// parsedValues returns a chart's parsed values.yaml.
 func (c *charts) own(f *common.File) *values {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.values[f] == nil {
-		c.values[f], _ = readValues(c.files[f], f.Data, 1) // Helm has read it
+		c.values[f], _ = readValues(c.files[f], f.Data, 1) // Helm has parsed it
 	}
 	return c.values[f]
 }
 
-// imported is the path in a chart below another that a path comes from by import-values, nil if
-// from none (https://helm.sh/docs/topics/charts/#importing-child-values-via-dependencies).
+// importSource returns the subchart path from which import-values copies a path, or nil
+// (https://helm.sh/docs/topics/charts/#importing-child-values-via-dependencies).
 func imported(c *chart.Chart, want []string) []string {
 	for _, d := range c.Metadata.Dependencies {
 		for _, one := range d.ImportValues {
-			names, _ := one.(map[string]string) // as Helm leaves them
+			names, _ := one.(map[string]string) // Helm normalizes them to this type
 			above := yamlpos.Path(strings.TrimPrefix(names["parent"], "."))
 			if names != nil && len(above) < len(want) && slices.Equal(above, want[:len(above)]) {
 				return slices.Concat([]string{d.Name}, yamlpos.Path(names["child"]), want[len(above):])

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// said is an origin with the text of its line: "file: text (field)".
+// describeOrigin formats an origin with the text of its line: "file: text (field)".
 func said(t testing.TB, dir string, o Origin) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, o.File))
@@ -44,8 +44,7 @@ func rollout(t testing.TB, f *manifest.Fleet, name string) manifest.Object {
 	return manifest.Object{}
 }
 
-// TestFieldsOfAChartHaveTheirValues: what a service has from the chart, from its own file, and
-// from the template itself.
+// Fields are traced to the chart's values, to the service's own file, or to a template.
 func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 	t.Parallel()
 	dir := write(t, shop())
@@ -62,12 +61,12 @@ func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 		{"s100", "spec.replicas", "services/s100/values.yaml: replicas: 2 (replicas)"},
 		{"s100", "spec.strategy.canary.minPodsPerReplicaSet", "base/values.yaml: minPodsPerReplicaSet: 2 (canary.minPodsPerReplicaSet) shared"},
 		{"s001", "spec.strategy.canary.minPodsPerReplicaSet", "services/s001/values.yaml: minPodsPerReplicaSet: 1 (canary.minPodsPerReplicaSet)"},
-		// The template leaves a 0 out.
+		// The template omits the field if the value is 0.
 		{"s000", "spec.strategy.canary.minPodsPerReplicaSet", "services/s000/values.yaml: minPodsPerReplicaSet: 0 (canary.minPodsPerReplicaSet)"},
 		{"s100", "spec.rollbackWindow", "base/values.yaml: rollbackWindow: (rollbackWindow) shared"},
 		{"s100", "spec.rollbackWindow.revisions", "base/values.yaml: revisions: 3 (rollbackWindow.revisions) shared"},
 		{"s100", "spec.template.spec.containers[0].image", "services/s100/values.yaml: tag: v100 (image.tag)"},
-		// What no value decides, the template does.
+		// A field that no value affects is traced to the template.
 		{"s100", "spec.revisionHistoryLimit", "base/templates/rollout.yaml: revisionHistoryLimit: 5 (spec.revisionHistoryLimit) shared"},
 		{"s100", "spec.strategy.canary.dynamicStableScale", "base/templates/rollout.yaml: canary: (spec.strategy.canary) shared"},
 		{"s100", "spec.strategy.canary.canaryService", `base/templates/rollout.yaml: canaryService: {{ include "base.name" . }}-canary (spec.strategy.canary.canaryService) shared`},
@@ -95,8 +94,7 @@ func TestFieldsOfManifestsHaveTheirLines(t *testing.T) {
 	}
 }
 
-// TestChartsBelowOthersHaveTheirValues: what a chart below another has from the values of the
-// one above, from globals, under another name, imported, and from a library.
+// A subchart's fields are traced to its own values or to those of its parent.
 func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 	t.Parallel()
 	below := map[string]string{}
@@ -186,7 +184,7 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 	}
 }
 
-// packed is the chart as `helm package` makes an archive of it.
+// packed returns the chart as an archive, as `helm package` writes it.
 func packed(t *testing.T) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -206,8 +204,7 @@ func packed(t *testing.T) string {
 	return out.String()
 }
 
-// TestCopiesOfAChartAreOne: services that each have a copy of a chart inherit from one place, that
-// which somebody edits if it is there.
+// Services that each vendor a copy of a chart are traced to one file.
 func TestCopiesOfAChartAreOne(t *testing.T) {
 	t.Parallel()
 	unpacked := map[string]string{}
@@ -238,7 +235,7 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 	}
 }
 
-// plain is a Rollout as it is.
+// plain returns a Rollout manifest without templating.
 func plain(name string) string {
 	return strings.ReplaceAll(`apiVersion: argoproj.io/v1alpha1
 kind: Rollout
@@ -254,7 +251,7 @@ spec:
 `, "NAME", name)
 }
 
-// BenchmarkOrigin asks for three fields of each of 310 services.
+// BenchmarkOrigin traces three fields of each of 310 services.
 func BenchmarkOrigin(b *testing.B) {
 	dir := write(b, shop())
 	for b.Loop() {

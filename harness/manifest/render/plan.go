@@ -13,21 +13,21 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 )
 
-// planner finds out what has to be rendered, with what. Charts may make Applications, which
-// name charts: it is asked again until there is nothing more.
+// planner decides which charts to render with which values. A chart can create Applications that
+// name further charts, so the caller repeats next until it returns nothing.
 type planner struct {
 	Options
 	charts *charts
 	found  *manifest.Found
 	free   []*loaded
-	// files are the values files that were read, taken the charts that somebody names, and seen
-	// the other directories, all by their paths without links.
+	// files caches values files, and taken holds the charts that are already planned or used as
+	// dependencies, both by real path. seen holds the manifest directories already read.
 	files       map[string]*values
 	taken, seen map[string]bool
 	planned     []*rendering
-	names       map[string]bool // of all that was planned
+	names       map[string]bool // of all planned renderings
 	rounds      int
-	// stages are left to plan.
+	// stages are the planning steps that have not run yet.
 	stages []func() error
 }
 
@@ -47,10 +47,10 @@ func newPlanner(o Options, c *charts, found *manifest.Found) *planner {
 	return p
 }
 
-// maxRounds bounds how often Applications make Applications.
+// maxRounds limits how deeply Applications can create Applications.
 const maxRounds = 20
 
-// next are the renderings that are to be made now, nil if there are no more.
+// next returns the next batch of renderings, or nil when all are done.
 func (p *planner) next() ([]*rendering, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
 		p.found.Problems = append(p.found.Problems, manifest.Remark{Place: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
@@ -68,8 +68,8 @@ func (p *planner) next() ([]*rendering, error) {
 	return out, nil
 }
 
-// load loads the charts that were found. A library, and a chart that another one has from beside
-// it, are rendered with those that use them.
+// load loads the charts that were found. Libraries and file:// dependencies are rendered only as
+// part of the charts that use them.
 func (p *planner) load() {
 	for _, dir := range p.found.Charts {
 		l := p.charts.load(dir)
@@ -84,7 +84,7 @@ func (p *planner) load() {
 	}
 }
 
-// makesApplications says whether a chart seems to have templates of Applications.
+// mayCreateApplications reports whether a chart's templates mention Applications.
 func makesApplications(l *loaded) bool {
 	for _, f := range l.chart.Templates {
 		if bytes.Contains(f.Data, []byte("kind: Application")) {
@@ -94,14 +94,15 @@ func makesApplications(l *loaded) bool {
 	return false
 }
 
-// bare renders some of the charts that nobody names, with the values files of the command.
+// planUnclaimed plans the selected charts that no Application names, with the values files from the
+// command line.
 func (p *planner) bare(which func(*loaded) bool) error {
 	p.free = slices.DeleteFunc(p.free, func(l *loaded) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
 	all, err := sets(p.charts.repo, p.Values)
 	if err != nil {
 		return err
 	}
-	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // and reported as that
+	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // load has reported it
 	if len(p.Values) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.Charts, broken) {
 		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
 	}
@@ -123,8 +124,8 @@ func (p *planner) bare(which func(*loaded) bool) error {
 	return nil
 }
 
-// forgotten notes the values files of charts that no rendering takes: somebody deploys with
-// them.
+// reportUnusedValues reports values-*.yaml files that no rendering uses, because they are probably
+// deployed.
 func (p *planner) forgotten() {
 	for _, dir := range p.found.Charts {
 		l := p.charts.load(dir)
@@ -144,7 +145,7 @@ func (p *planner) forgotten() {
 	}
 }
 
-// owner is the innermost chart that has a file, "" if none has.
+// owner returns the innermost chart directory that contains a file, or "".
 func (p *planner) owner(file string) string {
 	out := ""
 	for _, dir := range p.found.Charts {
@@ -155,7 +156,7 @@ func (p *planner) owner(file string) string {
 	return out
 }
 
-// with renders a chart with a set of values files, unless it is for others.
+// planRelease plans a chart with a set of values files, unless the set belongs to another chart.
 func (p *planner) with(l *loaded, s set) error {
 	r := &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir}
 	for _, file := range s.files {
@@ -185,7 +186,7 @@ func (p *planner) with(l *loaded, s set) error {
 	return nil
 }
 
-// add plans a rendering, unless there is one of its name: an Application may make itself.
+// add plans a rendering unless one with the same name exists. An Application can create itself.
 func (p *planner) add(r *rendering) {
 	if p.names[r.name] {
 		return
@@ -198,7 +199,7 @@ func (p *planner) add(r *rendering) {
 	p.planned = append(p.planned, r)
 }
 
-// values reads a values file, once.
+// values reads a values file, with caching.
 func (p *planner) values(name string) (*values, error) {
 	real := p.charts.repo.RealPath(name)
 	if there := p.files[real]; there != nil {
@@ -216,7 +217,7 @@ func (p *planner) values(name string) (*values, error) {
 	return v, nil
 }
 
-// explained says whether a problem is that a values file holds no object.
+// isAboutValuesFile reports whether a problem only says that a values file is not a manifest.
 func (p *planner) explained(problem manifest.Remark) bool {
 	file, _, _ := strings.Cut(problem.Place, ":")
 	return p.files[p.charts.repo.RealPath(file)] != nil

@@ -1,9 +1,9 @@
-// Package render turns what people keep in a repository into the objects that a cluster gets:
-// manifests, Helm charts with their values files, and the Applications of Argo CD that name
-// both. Of each field of an object it says which file and line decides it.
+// Package render turns a repository into the objects that a cluster would get. It handles plain
+// manifests, Helm charts with their values files, and Argo CD Applications. It can also trace each
+// field of an object to the file and line that determine it.
 //
-// Nothing is fetched, files are read through package repofs, and templates run in a sandbox. What
-// cannot be rendered is a problem of the fleet, with its place, and ends nothing else.
+// It fetches nothing, reads files through package repofs, and runs templates in a sandbox. It
+// reports a source that cannot be rendered as a problem and continues with the rest.
 package render
 
 import (
@@ -24,21 +24,22 @@ import (
 	"reckon.dev/reckon/harness/util/sandbox"
 )
 
-// Options say how charts are rendered that no Application names.
+// Options configures reading. Values, Release and Namespace apply to charts that no Application
+// names.
 type Options struct {
-	// Dir is where relative paths start, "" for the working directory. Places name files as
-	// they are seen from there.
+	// Dir is the base of relative paths and of reported locations. Empty means the working
+	// directory.
 	Dir string
-	// Values are values files in the order in which Helm takes them. One with wildcards makes a
-	// rendering of each file that fits: * stands for a name, ** for any directories, {name} for
-	// a name that other patterns have too. Files for which they stand for the same are rendered
-	// together, on top of the files without wildcards before them: "base.yaml",
-	// "services/*/values.yaml" and "services/*/prod.yaml" make one rendering for each service.
-	// {release} and {namespace} are also the release's. A file within a chart is for that chart.
+	// Values lists values files in increasing precedence. A pattern creates one release for each
+	// matching file: * matches a name, ** matches directories, and {name} matches a name that other
+	// patterns share. Files with the same matches are rendered together, on top of the plain files
+	// before them. For example, "base.yaml", "services/*/values.yaml" and "services/*/prod.yaml"
+	// create one release for each service. {release} and {namespace} also set the release's name
+	// and namespace. A file inside a chart applies only to that chart.
 	Values []string
-	// Release names the releases to which no wildcard gives a name, "" for the chart's name.
+	// Release is the name of releases that no wildcard names. Empty means the chart's name.
 	Release string
-	// Namespace is that of objects that name none, "" for the one that their file names, or default.
+	// Namespace is for objects without one. Empty means the namespace of their file, or "default".
 	Namespace string
 	// AllowDirs are directories outside the repository that links and dependencies may lead to.
 	AllowDirs []string
@@ -47,7 +48,7 @@ type Options struct {
 	Timeout time.Duration
 }
 
-// Source is a fleet that knows where it comes from.
+// Source holds rendered objects and can trace their fields to files.
 type Source struct {
 	Fleet *manifest.Fleet
 
@@ -55,10 +56,10 @@ type Source struct {
 	origins map[*unstructured.Unstructured]origin
 
 	mu     sync.Mutex
-	traces []*trace // the last ones
+	traces []*trace // the most recent ones
 }
 
-// origin is which object it is of those that a template gives.
+// objectRef identifies an object by its rendering, its template and its index in the output.
 type origin struct {
 	*rendering
 	template string
@@ -137,7 +138,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 	return f, err
 }
 
-// render gives what charts make, in the order of the renderings.
+// render runs renderings in parallel and returns their objects in order.
 func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.Found) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
@@ -178,7 +179,7 @@ func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.F
 	return out, nil
 }
 
-// problems are what went wrong with renderings: many have one cause.
+// problems groups rendering errors, because many releases often fail for the same reason.
 type problems struct {
 	order []manifest.Remark
 	with  map[manifest.Remark][]string

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// beside adds files to others, or puts them in their place.
+// mergeFiles merges file sets. Later files replace earlier ones.
 func beside(files map[string]string, more ...map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, some := range append([]map[string]string{files}, more...) {
@@ -21,7 +21,7 @@ func beside(files map[string]string, more ...map[string]string) map[string]strin
 	return out
 }
 
-// names are the Rollouts with their places.
+// names returns the Rollouts with their locations.
 func names(f *manifest.Fleet) []string {
 	var out []string
 	for _, ro := range f.Rollouts {
@@ -40,7 +40,7 @@ func texts(remarks []manifest.Remark) []string {
 	return out
 }
 
-// service is a chart that has the base chart below it.
+// service returns a chart that depends on the base chart.
 func service(name, repository string) map[string]string {
 	return map[string]string{
 		name + "/Chart.yaml":  "apiVersion: v2\nname: " + name + "\nversion: 1.0.0\ndependencies:\n- name: base\n  version: 3.x.x\n  repository: " + repository + "\n",
@@ -171,7 +171,7 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 	}
 }
 
-// TestAWrongQuestionIsSaid in one line, and nothing is read for it.
+// Invalid arguments produce a one-line error.
 func TestAWrongQuestionIsSaid(t *testing.T) {
 	t.Parallel()
 	dir := write(t, beside(base, service("web", "x"), map[string]string{"x.yaml": plain("till"), "bad.yaml": "a: [\n", "services/cart/values.yaml": "{}\n"}))

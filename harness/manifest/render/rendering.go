@@ -17,8 +17,8 @@ import (
 
 // rendering is one release of a chart.
 type rendering struct {
-	// name tells it apart, with is the file that does so if there is one, and file and line are
-	// its place.
+	// name is unique among renderings. with is the values file or Application that distinguishes
+	// it, if any. file and line are its location.
 	name, with, file string
 	line             int
 
@@ -28,20 +28,20 @@ type rendering struct {
 	release, namespace string
 }
 
-// output is what a template gives.
+// output is the result of one template.
 type output struct {
 	template string
 	objects  []manifest.Object
 	err      error
 }
 
-// templateError is one with its place.
+// templateError is an error with its location in a template.
 type templateError struct{ place, text string }
 
 func (e *templateError) Error() string { return e.place + ": " + e.text }
 
-// able is a cluster of today that has the kinds which Rollouts need: charts leave out what a
-// cluster does not have.
+// capabilities describes a current cluster with the APIs that Rollouts commonly use. Charts omit
+// objects whose API the cluster does not have.
 var able = &common.Capabilities{
 	KubeVersion: common.KubeVersion{Version: "v1.34.0", Major: "1", Minor: "34"},
 	HelmVersion: common.DefaultCapabilities.HelmVersion,
@@ -80,7 +80,7 @@ func (r *rendering) run(c *chart.Chart, values map[string]any, prepared bool) (m
 	return files, r.chart.usage.addCall(cpu, timeout, err)
 }
 
-// objects are what a cluster gets of the release, by template.
+// objects renders the release and returns its objects, grouped by template.
 func (r *rendering) objects() ([]output, error) {
 	config, err := merged(r.values)
 	if err != nil {
@@ -103,7 +103,7 @@ func (r *rendering) objects() ([]output, error) {
 }
 
 func (r *rendering) output(name, text string) output {
-	found := manifest.Parse(name, []byte(text+"\n")) // a file may lack its last line's end
+	found := manifest.Parse(name, []byte(text+"\n")) // the output may not end with a newline
 	out := output{template: name}
 	for _, o := range found.Objects {
 		out.objects = append(out.objects, o.WithoutSource())
@@ -115,10 +115,10 @@ func (r *rendering) output(name, text string) output {
 	return out
 }
 
-// located finds the template and line in an error of Helm's engine.
+// errorLocation matches the template and line in an error of Helm's engine.
 var located = regexp.MustCompile(`\(?([\w./-]+/(?:templates|charts)/[\w./-]+):(\d+)(?::\d+)?\)?:?`)
 
-// failed names the template as people know it.
+// locateError replaces Helm's template name in an error with the source file.
 func (r *rendering) failed(err error) error {
 	text := oneLine(err)
 	if at := located.FindStringSubmatchIndex(text); at != nil {
@@ -134,7 +134,8 @@ func (r *rendering) templateFile(template string) string {
 	return r.source(c, template).name
 }
 
-// source is the file of a template, which Helm names by its chart: "web/charts/db/templates/x.yaml".
+// source returns the source file of a template that Helm names by chart, such as
+// "web/charts/db/templates/x.yaml".
 func (r *rendering) source(c *chart.Chart, template string) *file {
 	if f := find(c, template); f != nil {
 		return r.charts.files[f]

@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// repository is the one that a file belongs to.
+// repository is the Git repository that contains a file.
 type repository struct {
-	// root is its top directory, as files are named.
+	// root is its top directory, relative to Options.Dir.
 	root string
-	// names are the last parts of its remotes' addresses, none if they are not known.
+	// names are the last path elements of its remotes' URLs. It is empty if they are unknown.
 	names []string
 }
 
-// repositoryOf finds the directory with .git above a file, or else takes that in which paths start.
+// repositoryOf returns the repository that contains a file. Without Git, Options.Dir is its root.
 func (c *charts) repositoryOf(file string) repository {
 	top, ok := c.repo.GitTop(path.Dir(file))
 	if !ok {
@@ -27,16 +27,16 @@ func (c *charts) repositoryOf(file string) repository {
 	return repository{c.repo.Rel(top), remotes(filepath.Join(top, ".git"))}
 }
 
-// remotes are the names of the repositories from which one was cloned. Addresses are not kept:
-// they may hold passwords.
+// remotes returns the repository names of a clone's remotes. It does not keep the URLs, which may
+// contain passwords.
 func remotes(git string) []string {
-	if text, err := os.ReadFile(git); err == nil { // of a worktree
+	if text, err := os.ReadFile(git); err == nil { // in a linked worktree, .git is a file
 		git = strings.TrimSpace(strings.TrimPrefix(string(text), "gitdir:"))
 		if common, err := os.ReadFile(filepath.Join(git, "commondir")); err == nil {
 			git = filepath.Join(git, strings.TrimSpace(string(common)))
 		}
 	}
-	config, _ := os.ReadFile(filepath.Join(git, "config")) // one that was unpacked may have none
+	config, _ := os.ReadFile(filepath.Join(git, "config")) // an unpacked archive may have none
 	var out []string
 	within := false
 	for lines := bufio.NewScanner(bytes.NewReader(config)); lines.Scan(); {
@@ -51,18 +51,19 @@ func remotes(git string) []string {
 	return out
 }
 
-// called is the last part of a repository's address: forks and mirrors keep it.
+// repoName returns the last path element of a repository URL, which forks and mirrors share.
 func called(address string) string {
 	address = strings.TrimSuffix(strings.TrimRight(address, "/"), ".git")
 	return strings.ToLower(address[strings.LastIndexAny(address, "/:")+1:])
 }
 
-// is says whether an address is that of the repository, as far as anybody can tell.
+// matchesURL reports whether a URL may refer to this repository. Without known remotes, every URL
+// may.
 func (r repository) is(address string) bool {
 	return len(r.names) == 0 || slices.Contains(r.names, called(address))
 }
 
-// has says whether a path, as files are named, is within the repository.
+// contains reports whether a path relative to Options.Dir is inside the repository.
 func (r repository) has(name string) bool {
 	below, within := strings.CutPrefix(name, r.root+"/")
 	return (within || name == r.root || r.root == ".") && below != ".." && !strings.HasPrefix(below, "../")

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// write writes files below a directory of the test.
+// write creates files in a temporary directory and returns it.
 func write(t testing.TB, texts map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -22,7 +22,7 @@ func write(t testing.TB, texts map[string]string) string {
 	return dir
 }
 
-// base is a chart as many services share one.
+// base is a chart that many services share.
 var base = map[string]string{
 	"base/Chart.yaml": "apiVersion: v2\nname: base\nversion: 3.0.13\n",
 	"base/values.yaml": `# What every service inherits.
@@ -151,8 +151,7 @@ spec:
 `,
 }
 
-// overrides are the steps that services put in place of the chart's, in the shapes of a real
-// fleet.
+// overrides are canary steps that replace the chart's, modelled on a real set of services.
 var overrides = []string{
 	"[{setWeight: 100}]",
 	"[{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]",
@@ -160,7 +159,7 @@ var overrides = []string{
 	"[{setWeight: 100}, {pause: {duration: 10m}}]",
 }
 
-// shop has the chart and 310 services, of which 76 have steps of their own.
+// shop returns the base chart and 310 services, of which 76 override the steps.
 func shop() map[string]string {
 	out := map[string]string{}
 	for name, text := range base {

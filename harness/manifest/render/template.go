@@ -9,13 +9,13 @@ import (
 	"text/template/parse"
 )
 
-// insertion is a text to put into a template.
+// insertion is a text to insert at an offset of a template.
 type insertion struct {
 	at   int
 	text string
 }
 
-// inserted puts texts into a template that change nothing else of it.
+// insertAll applies insertions to a template.
 func inserted(text []byte, all []insertion) []byte {
 	slices.SortStableFunc(all, func(a, b insertion) int { return cmp.Compare(a.at, b.at) })
 	var out bytes.Buffer
@@ -29,13 +29,14 @@ func inserted(text []byte, all []insertion) []byte {
 	return out.Bytes()
 }
 
-// shape is what is known of a template's text.
+// parsedTemplate holds a template and its literal text nodes.
 type shape struct {
 	text    []byte
 	written []*parse.TextNode
 }
 
-// shapeOf parses a template. One that cannot be parsed has no shape: Helm will say why.
+// parseTemplate parses a template. After a syntax error the result has no nodes; Helm reports the
+// error.
 func shapeOf(text []byte) shape {
 	s := shape{text: text}
 	tree, all := parse.New("template"), map[string]*parse.Tree{}
@@ -70,10 +71,11 @@ func (s *shape) add(list *parse.ListNode) {
 	}
 }
 
-// field finds the begin of a line that has a field of an object.
+// fieldStart matches the start of a line that holds a YAML key.
 var field = regexp.MustCompile(`(?m)^[ \t]*((?:- +)*["']?[\w./-]+["']?:(?:\s|$))`)
 
-// marked is the template with a mark before each field that it writes, which names the line.
+// marked returns the template with a mark before each YAML key. The mark holds the file number and
+// the line.
 func (s shape) marked(file int) []byte {
 	var marks []insertion
 	for _, node := range s.written {
@@ -85,5 +87,5 @@ func (s shape) marked(file int) []byte {
 	return inserted(s.text, marks)
 }
 
-// mark finds what marked has put in.
+// mark matches the marks that marked inserts.
 var mark = regexp.MustCompile("\ue000(\\d+):(\\d+)\ue001")

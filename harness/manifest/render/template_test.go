@@ -29,7 +29,7 @@ func TestMarksChangeNothing(t *testing.T) {
 	marked := 0
 	rapid.Check(t, func(t *rapid.T) {
 		text := strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 12).Draw(t, "pieces"), "")
-		// An end for what is open, and no more.
+		// Close exactly the open blocks.
 		open := strings.Count(text, "range list") + strings.Count(text, "if .") + strings.Count(text, "with .") - strings.Count(text, "end ")
 		text += strings.Repeat("{{ end }}", max(0, open))
 		if _, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return nil }}).Parse(text); err != nil {

@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// trace finds out where the fields of one object come from. Templates are programs, and so it
-// asks them: a value decides a field if the field changes with it.
+// trace finds the origins of one object's fields by experiment, because templates are programs: a
+// value determines a field if changing the value changes the field.
 type trace struct {
 	origin
 	object map[string]any
@@ -24,14 +24,14 @@ type trace struct {
 	prepared *chart.Chart
 	seen     common.Values // the values that templates see
 	lines    marks
-	// within is the chart below the release's that has the template, by the names of its values.
+	// subchartPath is the values path of the subchart that contains the template.
 	within []string
 }
 
 func (t *trace) begin() {
 	whole, seen, err := t.prepare()
 	if err != nil {
-		return // it was rendered before
+		return // cannot happen: the release has been rendered
 	}
 	t.seen = seen
 	above, _, _ := strings.Cut(t.template, "/templates/")
@@ -44,7 +44,7 @@ func (t *trace) begin() {
 	}
 }
 
-// decides says where a field comes from.
+// originOf returns the origin of a field.
 func (t *trace) decides(want []string) Origin {
 	t.once.Do(t.begin)
 	there := len(want)
@@ -60,7 +60,7 @@ func (t *trace) decides(want []string) Origin {
 	return t.last(t.made(want), t.lines.of(want[:there]))
 }
 
-// last is where the last one of some paths was written, or else something else.
+// lastOrigin returns the origin with the highest precedence among values paths, or else none.
 func (t *trace) last(paths [][]string, none Origin) Origin {
 	var common []string
 	layer := -1
@@ -84,8 +84,9 @@ func (t *trace) last(paths [][]string, none Origin) Origin {
 	return none
 }
 
-// copied finds the values that a field is copied from, or one around it, which is as deep as
-// said. Larger ones are asked first: many values are 2, few are the same list.
+// findCopySource finds the value that a field or one of its ancestors is copied from, and the depth
+// of that ancestor. It tries larger values first, because many values equal 2 but few equal a whole
+// list.
 func (t *trace) copied(want []string) ([]string, int) {
 	for depth := len(want); depth > 0; depth-- {
 		if v, _ := at(t.object, want[:depth]); size(v) > 1 {
@@ -100,7 +101,7 @@ func (t *trace) copied(want []string) ([]string, int) {
 	return nil, 0
 }
 
-// equal finds the values that are equal to a field and change it.
+// findEqualValue finds a value that equals a field and affects it.
 func (t *trace) equal(want []string, v any) []string {
 	var same [][]string
 	t.each(func(path []string, value any) {
@@ -117,7 +118,7 @@ func (t *trace) equal(want []string, v any) []string {
 	return nil
 }
 
-// alike counts the last names that two paths have in common.
+// commonSuffixLength returns how many trailing elements two paths share.
 func alike(a, b []string) int {
 	n := 0
 	for n < min(len(a), len(b)) && a[len(a)-1-n] == b[len(b)-1-n] {
@@ -126,14 +127,14 @@ func alike(a, b []string) int {
 	return n
 }
 
-// made finds the values that a field is made of, or that make a template leave it out.
+// findInputs finds the values that a field is computed from, or that make the template omit it.
 func (t *trace) made(want []string) [][]string {
 	_, there := at(t.object, want)
 	var plain, switches [][]string
 	t.each(func(path []string, value any) {
 		_, isSwitch := value.(bool)
 		switch {
-		case size(value) != 1 || !there && !empty(value): // what is set already leaves nothing out
+		case size(value) != 1 || !there && !empty(value): // a value that is set cannot be why a field is omitted
 		case isSwitch:
 			switches = append(switches, path)
 		default:
@@ -146,11 +147,11 @@ func (t *trace) made(want []string) [][]string {
 	return t.changing(want, switches)
 }
 
-// maxTests bounds how often a chart is rendered for one question.
+// maxTests limits how often a chart is rendered to trace one field.
 const maxTests = 300
 
-// changing are the paths of which each changes a field by itself. What is known of a line of a
-// template holds for all releases.
+// affectingPaths returns the values paths that each change a field, using bisection. Results are
+// cached by template line for all releases.
 func (t *trace) changing(want []string, paths [][]string) [][]string {
 	line := t.lines.of(want)
 	name := func(path []string) string {
@@ -199,14 +200,14 @@ func (c *charts) learn(name string, yes bool) {
 	c.rules[name] = yes
 }
 
-// What becomes of a field when values change.
+// The effects of changed values on a field.
 const (
 	unchanged = iota
 	changed
-	lost // left out, or nothing is rendered
+	lost // the field is omitted, or rendering fails
 )
 
-// test renders the object with other values at some paths.
+// test renders the object with changed values at the given paths and returns the effect on a field.
 func (t *trace) test(want []string, paths [][]string) int {
 	files, err := t.run(t.prepared, t.with(paths), true)
 	if err != nil {
@@ -227,7 +228,7 @@ func (t *trace) test(want []string, paths [][]string) int {
 	return lost
 }
 
-// with is what templates see when the values at some paths are others.
+// changedValues returns a copy of the values with changes at the given paths.
 func (t *trace) with(paths [][]string) map[string]any {
 	values := cloned(t.seen)
 	for _, path := range paths {
@@ -236,7 +237,7 @@ func (t *trace) with(paths [][]string) map[string]any {
 	return values.(map[string]any)
 }
 
-// each visits the values that the template sees, by name.
+// eachValue visits the values that the template sees, sorted by name.
 func (t *trace) each(visit func(path []string, value any)) {
 	var below func(path []string, value any)
 	below = func(path []string, value any) {

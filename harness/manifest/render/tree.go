@@ -8,7 +8,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common"
 )
 
-// at is what stands at a path of an object or of values.
+// valueAt returns the value at a path in an object or in values.
 func at(value any, path []string) (any, bool) {
 	for _, name := range path {
 		switch v := value.(type) {
@@ -31,7 +31,7 @@ func at(value any, path []string) (any, bool) {
 	return value, true
 }
 
-// cloned are values that may be changed: templates do so too.
+// cloneValue returns a deep copy of a value.
 func cloned(value any) any {
 	switch v := value.(type) {
 	case common.Values:
@@ -52,7 +52,7 @@ func cloned(value any) any {
 	return value
 }
 
-// with changes what stands at a path.
+// replaceAt applies change to the value at a path.
 func with(value any, path []string, change func(any) any) any {
 	if len(path) == 0 {
 		return change(value)
@@ -68,8 +68,8 @@ func with(value any, path []string, change func(any) any) any {
 	return value
 }
 
-// other is a value of the same kind that says something else, as far as it can be told without
-// knowing what it means: versions, durations and sizes stay what they are.
+// perturb returns a different value of the same type. It keeps the format of versions, durations
+// and quantities.
 func other(value any) any {
 	switch v := value.(type) {
 	case map[string]any:
@@ -103,7 +103,7 @@ func other(value any) any {
 	return value
 }
 
-// size is how many values there are in a value, 1 for one without others.
+// leafCount returns the number of leaves in a value, at least 1.
 func size(value any) int {
 	n := 0
 	switch v := value.(type) {
@@ -119,7 +119,7 @@ func size(value any) int {
 	return max(n, 1)
 }
 
-// empty says whether a template's if takes a value for false.
+// isFalsy reports whether a template's "if" treats a value as false.
 func empty(value any) bool {
 	switch v := value.(type) {
 	case map[string]any:
@@ -130,7 +130,7 @@ func empty(value any) bool {
 	return value == nil || value == false || value == "" || text(value) == "0"
 }
 
-// equal says whether a field of an object is written as a value is: numbers may be texts.
+// equal reports whether a rendered field equals a value. A number equals its string form.
 func equal(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:

@@ -18,17 +18,17 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// values are what one file says, or one part of an Application.
+// values is one source of Helm values: a file, or a part of an Application.
 type values struct {
 	from    *file
 	content map[string]any
-	// set, if there is one, changes what those before it say.
+	// set, if not nil, modifies the values merged so far, as --set does.
 	set func(into map[string]any) error
-	// find says on which line a path stands.
+	// find returns the position of a path.
 	find func(path ...string) yamlpos.Place
 }
 
-// readValues reads values as Helm does, a text that begins on a line of a file.
+// readValues parses values as Helm does. The text starts at the given line of its file.
 func readValues(from *file, text []byte, line int) (*values, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	content, err := loader.LoadValues(bytes.NewReader(text))
@@ -36,13 +36,13 @@ func readValues(from *file, text []byte, line int) (*values, error) {
 		return nil, fmt.Errorf("%s: %w", from.name, err)
 	}
 	parsed := sync.OnceValue(func() *yamlpos.Text {
-		out, _ := yamlpos.Parse(text, line) // Helm has read it
+		out, _ := yamlpos.Parse(text, line) // Helm has parsed it
 		return out
 	})
 	return &values{from: from, content: content, find: func(path ...string) yamlpos.Place { return parsed().Find(path...) }}, nil
 }
 
-// merged are values as Helm takes several: of mappings all fields, of anything else the last.
+// mergeValues merges sources as Helm does: maps key by key, and otherwise the last value wins.
 func merged(all []*values) (map[string]any, error) {
 	out := map[string]any{}
 	for _, v := range all {
@@ -58,26 +58,25 @@ func merged(all []*values) (map[string]any, error) {
 	return out, nil
 }
 
-// A set is the values files of one rendering, in order, and what the wildcards of their patterns
-// stand for.
+// fileSet holds the values files of one release, in order, and the text that each wildcard matched.
 type set struct {
 	names map[string]string
 	files []string
-	// matched are the files that a wildcard found.
+	// matched are the files that a wildcard selected.
 	matched []string
 }
 
-// wildcard finds **, *, ? and {name} in a pattern.
+// wildcard matches **, *, ? and {name} in a pattern.
 var wildcard = regexp.MustCompile(`\*\*/?|\*|\?|\{[A-Za-z][\w-]*\}`)
 
-// anything is what a wildcard fits, but for * and names: they fit what is between two slashes.
+// wildcardRegexps translates wildcards. The remaining ones, * and {name}, match one path element.
 var anything = map[string]string{"**/": `((?:[^/]+/)*)`, "**": `(.+)`, "?": `([^/])`}
 
-// pattern is what --values names: a file, or as many as fit.
+// pattern is an argument of --values: a file name, possibly with wildcards.
 type pattern struct {
 	text   string
 	fits   *regexp.Regexp
-	groups []string // names of what the wildcards stand for: those without one are counted
+	groups []string // the names of the wildcards; unnamed ones are numbered
 }
 
 func compile(text string) pattern {
@@ -111,7 +110,7 @@ func (p pattern) fixedPart() string {
 	return p.text
 }
 
-// files are those that fit a pattern, by name, each with what the wildcards stand for.
+// files returns the files that match the pattern, sorted, each with its wildcard matches.
 func (p pattern) files(repo *repofs.FS) ([]set, error) {
 	if len(p.groups) == 0 {
 		return []set{{files: []string{p.text}}}, nil
@@ -163,8 +162,8 @@ func (p pattern) match(file string) (names map[string]string, ok bool) {
 	return names, true
 }
 
-// sets are what the values files of a command make: one set, or one for each thing that the
-// wildcards stand for. Files of patterns belong together where they stand for the same.
+// expandPatterns turns the --values arguments into one file set for each release. Files of
+// different patterns belong together if their wildcards matched the same text.
 func sets(repo *repofs.FS, given []string) ([]set, error) {
 	all := []set{{}}
 	for _, text := range given {
@@ -178,10 +177,10 @@ func sets(repo *repofs.FS, given []string) ([]set, error) {
 	return all, nil
 }
 
-// joined adds files to the sets that they belong to. None is lost: a file that belongs to none
-// makes one, with what all have.
+// joinSets adds files to the sets with the same wildcard matches. A file that fits no set starts a
+// new one, together with the files common to all.
 func joined(all, more []set) []set {
-	standing := map[string][]int{} // for a text, by name and text
+	standing := map[string][]int{} // indices of more, by "name=text"
 	every := make([]int, len(more))
 	for i, m := range more {
 		every[i] = i
@@ -233,12 +232,12 @@ func (s set) with(other set) set {
 	return set{names: names, files: slices.Concat(s.files, other.files), matched: slices.Concat(s.matched, other.matched)}
 }
 
-// common are the files that are in every set.
+// common returns the files that every set has.
 func (s set) common() set {
 	return set{files: slices.DeleteFunc(slices.Clone(s.files), func(f string) bool { return slices.Contains(s.matched, f) })}
 }
 
-// name is what the wildcards stand for: "cart", "prod-cart".
+// name returns the release name made of the wildcard matches, such as "cart" or "prod-cart".
 func (s set) name() string {
 	var out []string
 	for _, group := range slices.Sorted(maps.Keys(s.names)) {

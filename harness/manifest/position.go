@@ -10,26 +10,27 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// source is a document with one object or, as a list, with several.
+// source is a document that holds one object or a List.
 type source struct {
 	document
 	objects int
 
 	once sync.Once
-	// items are the texts of the objects, if they can be told apart without reading all of it.
+	// items are the texts of a List's objects, if they can be separated without parsing the whole
+	// List.
 	items []document
 }
 
-// written is where an object stands: which one it is of its document.
+// textRef identifies an object by its document and its index in it.
 type written struct {
 	*source
 	item int
 }
 
-// Find says on which line a field of the object stands, or else the nearest one around it.
+// Find returns the position of a field, or of its nearest ancestor if the field is not set.
 func (o Object) Find(path ...string) yamlpos.Place { return o.Finder()(path...) }
 
-// Finder is Find for several fields: it reads the text once.
+// Finder returns a function like Find that parses the text only once.
 func (o Object) Finder() func(path ...string) yamlpos.Place {
 	if o.written == nil {
 		return func(...string) yamlpos.Place { return yamlpos.Place{Line: o.Line} }
@@ -45,7 +46,7 @@ func (o Object) Finder() func(path ...string) yamlpos.Place {
 // parse returns the object's text, and the object's path in it.
 func (w *written) parse() (parsed *yamlpos.Text, above []string) {
 	text, item := w.text()
-	parsed, _ = yamlpos.Parse(text.text, text.line) // it was read before
+	parsed, _ = yamlpos.Parse(text.text, text.line) // it parsed before
 	above = []string{"items", strconv.Itoa(item)}
 	for len(above) > 0 && parsed.Find(above...).Depth < len(above) {
 		above = above[1:]
@@ -53,7 +54,7 @@ func (w *written) parse() (parsed *yamlpos.Text, above []string) {
 	return parsed, above
 }
 
-// text is the least that has the object, and which one it is there.
+// text returns the smallest text that holds the object, and the object's index in it.
 func (w *written) text() (document, int) {
 	w.once.Do(func() {
 		if w.objects > 1 {
@@ -66,7 +67,8 @@ func (w *written) text() (document, int) {
 	return w.document, w.item
 }
 
-// split tells the objects of a list apart: a tree of all takes a hundred times its text.
+// split separates the objects of a List. A syntax tree of the whole List would need 100 times its
+// size.
 func (d document) split() []document {
 	if d.text[0] != '{' && d.text[0] != '[' {
 		_, items := d.pieces()
@@ -83,17 +85,17 @@ func (d document) split() []document {
 	return out
 }
 
-// splitter finds the objects in a JSON text.
+// splitter finds the boundaries of the objects in a JSON text.
 type splitter struct {
 	*json.Decoder
 	all []byte
-	// failed: it is YAML that looks like JSON.
+	// failed is set if the text is YAML that only looks like JSON.
 	failed bool
-	// rest is what follows the last value that was looked at.
+	// rest is the text from the last visited value on.
 	rest document
 }
 
-// values are the objects of the next value: those of a list, or itself.
+// values returns the next value, or its items if it is a List.
 func (s *splitter) values() []document {
 	whole := s.next()
 	if token := s.token(); token == json.Delim('[') {
@@ -115,7 +117,7 @@ func (s *splitter) values() []document {
 	return []document{s.ended(whole)}
 }
 
-// list are the items of a list that has begun.
+// list returns the items of an array whose opening bracket has been read.
 func (s *splitter) list() []document {
 	items := []document{}
 	for s.more() {
@@ -140,7 +142,7 @@ func (s *splitter) skip() {
 	s.failed = s.Decode(&value) != nil || s.failed
 }
 
-// next is the text from the next value on.
+// next returns the text from the next value on.
 func (s *splitter) next() document {
 	text := bytes.TrimLeft(s.all[s.InputOffset():], " \t\r\n,:")
 	s.rest.line += bytes.Count(s.rest.text[:len(s.rest.text)-len(text)], []byte("\n"))
@@ -148,7 +150,7 @@ func (s *splitter) next() document {
 	return s.rest
 }
 
-// ended is a text that was begun, up to here.
+// ended cuts d off at the decoder's current position.
 func (s *splitter) ended(d document) document {
 	d.text = d.text[:len(d.text)-len(s.all)+int(s.InputOffset())]
 	return d

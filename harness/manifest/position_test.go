@@ -8,13 +8,12 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// indented is a Rollout as an item of a List.
+// indented returns a Rollout as an item of a List.
 func indented(name string) string {
 	return "- " + strings.ReplaceAll(strings.TrimSpace(named(name)), "\n", "\n  ") + "\n"
 }
 
-// TestFieldsOfObjectsHaveTheirLines: in whatever form objects are kept, the line of a name is
-// one that has it.
+// Find returns the correct line for every form in which objects are stored.
 func TestFieldsOfObjectsHaveTheirLines(t *testing.T) {
 	t.Parallel()
 	pretty := strings.NewReplacer(`{`, "{\n", `,`, ",\n", `[`, "[\n\t").Replace
@@ -59,8 +58,7 @@ func TestWhatWasMadeHasOneLine(t *testing.T) {
 	}
 }
 
-// TestARolloutMeetsWhatItsClusterHas: of one chart that is rendered for two environments, each
-// Rollout has the autoscaler of its own.
+// When one chart is rendered for two environments, each Rollout gets the objects of its own.
 func TestARolloutMeetsWhatItsClusterHas(t *testing.T) {
 	t.Parallel()
 	scaler := "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n"
@@ -84,7 +82,7 @@ func TestARolloutMeetsWhatItsClusterHas(t *testing.T) {
 		if s := f.Scaler(ro); s != nil {
 			most = s.Most
 		}
-		// An environment without an autoscaler has nobody else's, but what it refers to is there.
+		// An environment does not borrow another's autoscaler, but its references still resolve.
 		if want := map[string]int{"prod": 360, "stage": 1}[ro.Rendering]; most != want {
 			t.Errorf("%s scales up to %d, want %d", ro.Rendering, most, want)
 		}

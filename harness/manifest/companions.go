@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// gather finds the Deployments and StatefulSets that stand for themselves, and what may be about
-// them or about Rollouts. A patch of Kustomize has no selector, and a Rollout decides over what it
-// refers to.
+// indexWorkloads collects the Deployments and StatefulSets that no Rollout refers to, and indexes
+// autoscalers and PodDisruptionBudgets. It skips workloads without a selector, which are Kustomize
+// patches.
 func (f *Fleet) gather(all []Object, namespace string) {
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
@@ -41,14 +41,16 @@ func (f *Fleet) gather(all []Object, namespace string) {
 	}
 }
 
-// index files a budget under its rarest label, so that no workload meets thousands.
+// indexPDB stores a PodDisruptionBudget under its least used label, so that a lookup never has to
+// compare thousands of them.
 func (f *Fleet) index(budget Object) {
 	keys := labelled(budget, Mapping(budget.Object, "spec", "selector", "matchLabels"))
 	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.budgets[a]) - len(f.budgets[b]) })
 	f.budgets[key] = append(f.budgets[key], budget)
 }
 
-// labelled are keys of budgets: that of no label, and one of each.
+// pdbKeys returns the index keys for a set of labels: one for the namespace alone, and one for each
+// label.
 func labelled(o Object, labels map[string]any) [][3]string {
 	out := [][3]string{{o.GetNamespace()}}
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -57,7 +59,7 @@ func labelled(o Object, labels map[string]any) [][3]string {
 	return out
 }
 
-// Template is that of a workload's pods, which a Rollout may have from a Deployment.
+// PodTemplate returns a workload's pod template, following a Rollout's workloadRef.
 func (f *Fleet) Template(w Object) map[string]any {
 	if name := Text(w.Object, "spec", "workloadRef", "name"); name != "" {
 		w = *cmp.Or(f.Referred(w, "Deployment", name), &w)
@@ -65,8 +67,8 @@ func (f *Fleet) Template(w Object) map[string]any {
 	return Mapping(w.Object, "spec", "template")
 }
 
-// Beside are the autoscaler of a Rollout or one of the Workloads, and the budgets that may select
-// its pods. Of several with one name it is chosen as a Scaler is.
+// CompanionsOf returns the PodDisruptionBudgets that may select a workload's pods, and its
+// autoscaler. Among objects with the same name it chooses as Scaler does.
 func (f *Fleet) Beside(w Object) []Object {
 	named := map[string][]Object{}
 	for _, key := range labelled(w, Mapping(f.Template(w), "metadata", "labels")) {
@@ -87,11 +89,11 @@ func (f *Fleet) Beside(w Object) []Object {
 	return out
 }
 
-// placed are the kinds that find each other by their namespace.
+// namespacedKinds are the kinds that are matched with each other by namespace.
 var placed = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
 
-// ShareNamespaces gives objects without one the only one that their file names: of what
-// `helm template -n` prints, some say it and some do not.
+// ShareNamespaces sets the namespace of objects that have none, if their file uses exactly one. In
+// the output of `helm template -n`, only some objects have a namespace.
 func (found *Found) ShareNamespaces() {
 	named := map[string][]string{}
 	for _, o := range found.Objects {

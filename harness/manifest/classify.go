@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// The groups of what is loaded.
+// API groups of the kinds that are loaded.
 const (
 	argo  = "argoproj.io"
 	istio = "networking.istio.io"
 )
 
-// order is that in which kinds are loaded, before the Rollouts.
+// creationOrder is the order in which dependencies are created before the Rollouts.
 var order = []string{
 	"Namespace", "PriorityClass", "ServiceAccount", "Service", "Deployment", "ReplicaSet", "PodTemplate", "Ingress",
 	"VirtualService", "DestinationRule", "ClusterAnalysisTemplate", "AnalysisTemplate", "HorizontalPodAutoscaler", "PodDisruptionBudget",
 }
 
-// groups are the API groups of the kinds that are loaded.
+// groups maps each loaded kind to its API group.
 var groups = map[string]string{
 	"Namespace": "", "ServiceAccount": "", "Service": "", "PodTemplate": "",
 	"PriorityClass": "scheduling.k8s.io", "Deployment": "apps", "ReplicaSet": "apps", "Ingress": "networking.k8s.io",
@@ -26,31 +26,31 @@ var groups = map[string]string{
 	"HorizontalPodAutoscaler": "autoscaling", "PodDisruptionBudget": "policy",
 }
 
-// clusterWide kinds have no namespace.
+// clusterScoped are the kinds without a namespace.
 var clusterWide = []string{"Namespace", "PriorityClass", "ClusterAnalysisTemplate"}
 
-// needless are kinds that simulated pods do without. Secrets stay where they are:
-// what is loaded is recorded.
+// unneededKinds are not loaded, because simulated pods do not need them. Secrets must never be
+// loaded, because everything loaded is recorded.
 var needless = []string{
 	"ConfigMap", "Secret", "StatefulSet", "DaemonSet", "Job", "CronJob", "NetworkPolicy", "Role", "RoleBinding", "ClusterRole",
 	"ClusterRoleBinding", "PersistentVolumeClaim", "StorageClass", "LimitRange", "ResourceQuota", "ServiceMonitor", "PodMonitor",
 	"PrometheusRule", "ScaledObject", "ExternalSecret", "SealedSecret", "Kustomization", "Application", "AppProject", "Gateway", "Certificate",
 }
 
-// loaded says whether an object is of a kind that is loaded.
+// isLoadedKind reports whether Reckon creates objects of o's kind on its cluster.
 func loaded(o Object) bool {
 	group, known := groups[o.GetKind()]
 	return known && group == o.GroupVersionKind().Group
 }
 
-// sort puts the objects where they belong.
+// classify sorts objects into the fields of the set.
 func (f *Fleet) sort(all []Object, namespace string) {
 	each(len(all), func(i int) {
 		o := &all[i]
 		if !loaded(*o) {
 			return
 		}
-		settle(o, namespace) // before the Rollout is judged: nobody wrote its status
+		settle(o, namespace) // drops the status before validation, since no user wrote it
 		if o.GetKind() == "Rollout" {
 			o.Flaw = Flaw(*o)
 			o.Doubt = o.Flaw
@@ -68,7 +68,7 @@ func (f *Fleet) sort(all []Object, namespace string) {
 				sorted = append(sorted, &o)
 				continue
 			}
-			if first.Doubt != "" && o.Doubt == "" { // a patch beside what it is for
+			if first.Doubt != "" && o.Doubt == "" { // prefer the complete object to its patch
 				*first, o = o, *first
 			}
 			f.Problems = append(f.Problems, Remark{o.Place(), twice(o, *first)})
@@ -98,7 +98,7 @@ func (f *Fleet) sort(all []Object, namespace string) {
 
 const notLoaded = "is not loaded"
 
-// twice says why an object is not loaded beside another one of its name.
+// duplicateMessage explains why an object is skipped in favour of another with the same name.
 func twice(o, loaded Object) string {
 	if o.Doubt != "" {
 		return fmt.Sprintf("%s %s: %s", o, notLoaded, o.Doubt)
@@ -106,7 +106,7 @@ func twice(o, loaded Object) string {
 	return fmt.Sprintf("%s was read from %s already: this one %s", o, loaded.Place(), notLoaded)
 }
 
-// settle gives an object its namespace, and takes off what a server put on it.
+// normalize sets an object's default namespace and removes the fields that a server adds.
 func settle(o *Object, namespace string) {
 	if slices.Contains(clusterWide, o.GetKind()) {
 		o.SetNamespace("")
@@ -114,7 +114,7 @@ func settle(o *Object, namespace string) {
 		o.SetNamespace(namespace)
 	}
 	if o.GroupVersionKind().Group == istio {
-		o.SetAPIVersion(istio + "/v1alpha3") // that which the controller reads
+		o.SetAPIVersion(istio + "/v1alpha3") // the version that the controller reads
 	}
 	o.Exported = o.Exported || o.GetUID() != ""
 	delete(o.Object, "status")
@@ -128,8 +128,8 @@ func settle(o *Object, namespace string) {
 	}
 }
 
-// connect leaves out workloads that no Rollout refers to and autoscalers of other
-// things, and finds the references that lead nowhere.
+// resolveReferences drops workloads that no Rollout refers to and autoscalers of other kinds, and
+// marks Rollouts with dangling references.
 func (f *Fleet) connect() {
 	f.named = map[string][]Object{}
 	for _, o := range f.Others {
@@ -158,10 +158,10 @@ func (f *Fleet) connect() {
 	})
 }
 
-// scales is the kind that an autoscaler scales.
+// targetKind returns the kind that an autoscaler scales.
 func scales(o Object) string { return Text(o.Object, "spec", "scaleTargetRef", "kind") }
 
-// Namespaces are those of all that is loaded, by name.
+// Namespaces returns the sorted namespaces of all loaded objects.
 func (f *Fleet) Namespaces() []string {
 	var out []string
 	for _, o := range slices.Concat(f.Others, f.Rollouts) {

@@ -1,7 +1,6 @@
-// Package manifest reads the manifests of somebody's Rollouts and of what they refer
-// to, as they are kept in a repository, Helm and Kustomize having rendered them, or as
-// a server exports them. Nothing is dropped without a word: what cannot be read, is of a kind
-// that is not loaded or lacks what it refers to is listed with its file and line.
+// Package manifest reads users' Kubernetes manifests: plain files, the output of Helm and
+// Kustomize, and exports from a cluster. It reports everything that it cannot read or does not
+// load, with file and line. The packages below it confine file access and render charts.
 package manifest
 
 import (
@@ -18,22 +17,22 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 )
 
-// Object is a manifest with its place.
+// Object is a Kubernetes object with its source location.
 type Object struct {
 	*unstructured.Unstructured
 	File string
-	// Line is that on which its document begins, from 1.
+	// Line is the first line of its document, counted from 1.
 	Line int
-	// Rendering tells apart objects of one name that were rendered with other values, such as
-	// those of two environments; "" for those that were read as they are.
+	// Rendering distinguishes objects with the same name that were rendered with different values,
+	// such as those of two environments. It is empty for plain manifests.
 	Rendering string
-	// Flaw is why no server or no controller takes a Rollout for one, "" if they may.
+	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
 	Flaw string
-	// Doubt is why a Rollout cannot come to rest with what the fleet has, "" if it can.
+	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
 	Doubt string
-	// Exported: a server has written it, with what controllers have set.
+	// Exported reports that the object comes from a cluster and includes fields set by controllers.
 	Exported bool
-	// written is where it stands, nil if it was made.
+	// textRef locates the object in its document. It is nil for generated objects.
 	written *written
 	// duplicates lists the keys that occur twice in its text; nil if there are none.
 	duplicates *[]FieldWarning
@@ -44,10 +43,10 @@ func (o Object) WithoutSource() Object {
 	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates}
 }
 
-// Place is such as "shop/cart.yaml:12".
+// Location returns the file and line, such as "shop/cart.yaml:12".
 func (o Object) Place() string { return fmt.Sprintf("%s:%d", o.File, o.Line) }
 
-// String names the object: "Rollout shop/cart".
+// String returns the kind and name, such as "Rollout shop/cart".
 func (o Object) String() string {
 	if o.GetNamespace() == "" {
 		return o.GetKind() + " " + o.GetName()
@@ -55,7 +54,7 @@ func (o Object) String() string {
 	return o.GetKind() + " " + o.GetNamespace() + "/" + o.GetName()
 }
 
-// Remark is something that a reader must know of a place.
+// Remark is a message about a source location.
 type Remark struct {
 	Place string `json:"place"`
 	Text  string `json:"text"`
@@ -63,43 +62,44 @@ type Remark struct {
 
 func (r Remark) String() string { return r.Place + ": " + r.Text }
 
-// Fleet is what a directory holds.
+// Set holds the objects read from a path, grouped by their role.
 type Fleet struct {
 	Rollouts []Object
-	// Twins are Rollouts of which another of the same name is loaded: those of other
-	// environments, say.
+	// DuplicateRollouts have the same name as a loaded Rollout, for example in another environment.
 	Twins []Object
 	// Workloads are the Deployments and StatefulSets that no Rollout refers to.
 	Workloads []Object
 	// Companions are all autoscalers and PodDisruptionBudgets, also those that select no workload.
 	Companions []Object
-	// Others are what is loaded before the Rollouts, in that order.
+	// Dependencies are the objects to create before the Rollouts, in order.
 	Others []Object
-	// LeftOut are objects of known kinds that no Rollout needs on simulated pods.
+	// LeftOut lists objects of known kinds that are not needed when pods are simulated.
 	LeftOut []Remark
-	// Unknown are objects of kinds that are not loaded, whatever they are.
+	// Unknown lists objects of kinds that Reckon does not load.
 	Unknown []Remark
-	// Problems are what could not be read, and objects that are there twice.
+	// Problems lists unreadable documents and duplicate objects.
 	Problems []Remark
-	// Unseen is what is deployed and cannot be read here, such as charts of other repositories.
+	// Unavailable lists deployed sources that cannot be read here, such as charts in other
+	// repositories.
 	Unseen []Remark
-	// Digest identifies the objects that are loaded, with their places; "" if they were collected.
+	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
+	// Collect.
 	Digest string
 
-	// named are the others by what they are called: several renderings may each have one.
+	// byName indexes Dependencies. Each rendering may have its own object with a given name.
 	named map[string][]Object
-	// scalers are by what they scale.
+	// scalers indexes autoscalers by their target.
 	scalers map[string][]Scaler
-	// budgets are by their namespace and one label that they want, if they want any.
+	// pdbs indexes PodDisruptionBudgets by namespace and by one label of their selector, if it has
+	// any.
 	budgets map[[3]string][]Object
-	// namesakes are the files of workloads and Rollouts, by what those are called.
+	// filesByName maps the name of a workload to the files that define it.
 	namesakes map[string][]string
 }
 
-// Read reads all manifests below a directory, those of a file, or standard input: files
-// and documents in order. Objects without a namespace get the given one. The error is
-// for a path that cannot be read or has no Rollout; what is wrong with single files and
-// documents is a Problem.
+// Read reads a directory, a file or standard input, keeping the order of files and documents.
+// Objects without a namespace get the given one. It fails if the path is unreadable or has no
+// Rollout; errors in single files and documents are listed in Problems.
 func Read(path, namespace string) (*Fleet, error) {
 	found, err := find(path, namespace)
 	if err != nil {
@@ -108,7 +108,7 @@ func Read(path, namespace string) (*Fleet, error) {
 	return found.identified(namespace)
 }
 
-// find reads the manifests that a path leads to, and names files from there. Without a default
+// readPath reads the manifests at a path and names files relative to it. Without a default
 // namespace, objects that have none get the one of their file, as in check.
 func find(path, namespace string) (*Found, error) {
 	repo, err := repofs.New("")
@@ -136,7 +136,7 @@ func find(path, namespace string) (*Found, error) {
 	return found, nil
 }
 
-// Of is a fleet of objects that were made and not read.
+// NewSet returns a set of generated objects.
 func Of(objects []*unstructured.Unstructured, namespace string) (*Fleet, error) {
 	found := &Found{Objects: make([]Object, len(objects))}
 	for i, o := range objects {
@@ -145,19 +145,18 @@ func Of(objects []*unstructured.Unstructured, namespace string) (*Fleet, error) 
 	return found.identified(namespace)
 }
 
-// Found are manifests as they were read.
+// Parsed holds objects in the order in which they were read, before they are grouped.
 type Found struct {
 	Objects          []Object
 	Problems, Unseen []Remark
-	// Charts are the directories of Helm charts, whose own files were not read: somebody
-	// renders them.
+	// Charts are the directories of Helm charts. Their files were not read; the caller renders
+	// them.
 	Charts []string
 }
 
-// Collect reads the manifests of several files and directories, or of standard input. Paths
-// start at the base directory of repo, and files are named by the paths that lead
-// to them. Of objects that do not say how a Rollout behaves, such as Services, only the names
-// are read.
+// Collect reads several files and directories, or standard input. Paths are relative to the base
+// directory of repo, and locations keep the paths as given. It reads only the metadata of objects
+// that do not affect a workload's behaviour, such as Services.
 func Collect(repo *repofs.FS, paths ...string) (*Found, error) {
 	r := &reader{seen: map[string]bool{}, repo: repo, rendered: true}
 	for _, path := range paths {
@@ -168,15 +167,15 @@ func Collect(repo *repofs.FS, paths ...string) (*Found, error) {
 	return r.found(), nil
 }
 
-// Parse reads the manifests in a text as Collect does those of a file.
+// Parse parses manifests from memory in the same way as Collect.
 func Parse(name string, text []byte) *Found {
 	f := &file{name: name, text: text, namesOnly: true}
 	f.parse()
 	return &f.Found
 }
 
-// Fleet puts in order what was found. Objects without a namespace get the given one. The
-// error is for a fleet with neither Rollouts nor Workloads.
+// Group sorts the objects into a Set. Objects without a namespace get the given one. It fails if
+// there is no Rollout, Deployment or StatefulSet.
 func (found *Found) Fleet(namespace string) (*Fleet, error) {
 	f := &Fleet{Problems: found.Problems, Unseen: found.Unseen}
 	f.sort(found.Objects, namespace)
@@ -190,7 +189,7 @@ func (f *Fleet) noRollout() error {
 	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s", strings.Join(extensions, ", "), f.first())
 }
 
-// identified is a fleet of Rollouts with its digest.
+// groupWithDigest is Group for callers that need at least one Rollout and the digest.
 func (found *Found) identified(namespace string) (*Fleet, error) {
 	f, err := found.Fleet(namespace)
 	if err != nil {
@@ -203,8 +202,8 @@ func (found *Found) identified(namespace string) (*Fleet, error) {
 	return f, nil
 }
 
-// first is what comes first of what is not loaded, for an error that has no other cause
-// to tell. What has to be rendered comes before all others.
+// firstProblem describes the most likely reason why nothing was loaded. Input that must be rendered
+// first takes precedence.
 func (f *Fleet) first() string {
 	all := slices.Concat(f.Problems, f.Unseen, f.Unknown)
 	if len(all) == 0 {
@@ -219,7 +218,7 @@ func digest(objects []Object) string {
 	each(len(objects), func(i int) {
 		raw, err := json.Marshal(objects[i].Object)
 		if err != nil {
-			panic(err) // was read from YAML, and so can be written
+			panic(err) // anything read from YAML can be marshalled
 		}
 		lines[i] = fmt.Sprintf("%s %s\n", objects[i].Place(), raw)
 	})

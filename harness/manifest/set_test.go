@@ -25,10 +25,10 @@ spec:
   template: {metadata: {labels: {app: cart}}, spec: {serviceAccountName: cart, containers: [{name: app, image: x}]}}
 `
 
-// named is that Rollout under another name.
+// named returns the test Rollout with another name.
 func named(name string) string { return strings.ReplaceAll(rollout, "name: cart", "name: "+name) }
 
-// asJSON is it as a server or a program writes it.
+// asJSON returns the test Rollout as JSON.
 func asJSON(name string) string {
 	raw, err := yaml.ToJSON([]byte(named(name)))
 	if err != nil {
@@ -37,7 +37,7 @@ func asJSON(name string) string {
 	return string(raw)
 }
 
-// read reads files that it writes.
+// read writes files to a temporary directory and reads it.
 func read(t *testing.T, texts map[string]string) (*Fleet, error) {
 	t.Helper()
 	return Read(write(t, texts), "drill")
@@ -162,7 +162,7 @@ func TestTheDigestIsOfWhatIsLoaded(t *testing.T) {
 	}
 }
 
-// rollouts are the names of a fleet's Rollouts, with a ? behind those in doubt.
+// rollouts returns the names of a set's Rollouts, with "?" after those that cannot become healthy.
 func rollouts(f *Fleet) string {
 	var out []string
 	for _, ro := range f.Rollouts {
@@ -216,8 +216,7 @@ func TestNoDocumentIsLost(t *testing.T) {
 	}
 }
 
-// TestOfACollectedFleetTheRolloutsAreWhole, however their kind is written; of a Service there is
-// the name.
+// Parse keeps Rollouts whole, however their kind is quoted, and only the metadata of a Service.
 func TestOfACollectedFleetTheRolloutsAreWhole(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"kind: Rollout", "kind: Rollout # a canary", `"kind": "Rollout"`, "kind: 'Rollout'", "kind:   Rollout  ", "kind: &k Rollout", "kind: !!str Rollout", "kind: >-\n  Rollout"} {
@@ -284,7 +283,7 @@ func TestAVirtualServiceOfAnotherNamespaceIsFound(t *testing.T) {
 	}
 }
 
-// TestOneBadFileDoesNotEndTheFleet: links are followed, and what cannot be read is told.
+// Links are followed, and unreadable files are reported without hiding the others.
 func TestOneBadFileDoesNotEndTheFleet(t *testing.T) {
 	t.Parallel()
 	dir := write(t, map[string]string{"fleet/a.yaml": named("a"), "elsewhere/b.yaml": named("b"), "latin.yaml": named("c"), ".git/HEAD": ""})
@@ -351,8 +350,7 @@ func TestAnUnrenderedDirectorySaysHowToRenderIt(t *testing.T) {
 	}
 }
 
-// TestAChartBesideManifests: what the chart's files lack is one problem, and a broken file of
-// somebody else's another. Rollouts that need no rendering are read where they are.
+// A chart's files produce one problem together, and a broken manifest beside them produces its own.
 func TestAChartBesideManifests(t *testing.T) {
 	t.Parallel()
 	f, err := read(t, map[string]string{
@@ -368,9 +366,7 @@ func TestAChartBesideManifests(t *testing.T) {
 	}
 }
 
-// TestAListIsReadInTheTimeOfItsLength: four times the Rollouts take four times the
-// memory in all, which unlike time does not depend on the machine. Not parallel: it is
-// that of the whole process.
+// The cost of reading a List grows linearly with its length.
 func TestAListIsReadInTheTimeOfItsLength(t *testing.T) {
 	cost := func(rollouts int) float64 {
 		text := "apiVersion: v1\nitems:\n"
