@@ -6,13 +6,13 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Basis is where a rule was read, a path in github.com/kubernetes/kubernetes.
+// Basis is the source location of a rule in github.com/kubernetes/kubernetes.
 type Basis = sourceref.Basis
 
-// A Rule names one place in the controller, whatever its line at a tag.
+// Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The rules. The first ones are also the reasons of a Scale.
+// The modelled rules. The first ones also serve as values of Scale.Why.
 const (
 	RuleCreate         Rule = "create"
 	RuleNew            Rule = "scaleNew"
@@ -41,7 +41,7 @@ const (
 	RuleTemplate       Rule = "findNewReplicaSet"
 )
 
-// tags are the releases at which the groups' lines were read.
+// tags holds, for each group, the release that its line numbers refer to.
 var tags = []string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
 const (
@@ -55,7 +55,7 @@ const (
 	availableGo = "pkg/api/v1/pod/util.go"
 )
 
-// places have one line for each group, oldest first.
+// ruleSources holds each rule's line number for every group, oldest first.
 var places = map[Rule]sourceref.Place{
 	RuleCreate:         sourceref.PlaceOf(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for", 214, 220, 220, 220),
 	RuleNew:            sourceref.PlaceOf(rollingGo, "the new ReplicaSet first; a pass that scaled it does nothing else", 68, 68, 68, 68),
@@ -84,7 +84,8 @@ var places = map[Rule]sourceref.Place{
 	RuleTemplate:       sourceref.PlaceOf(utilGo, "the oldest ReplicaSet with the wanted template", 629, 629, 629, 626),
 }
 
-// Basis says where the group's rule is written. It is empty for an unknown rule.
+// Basis returns the source location of rule in the group's release, or the zero value for an
+// unknown rule.
 func (g Group) Basis(rule Rule) Basis {
 	p, ok := places[rule]
 	if !ok {
@@ -97,5 +98,5 @@ func (g Group) Basis(rule Rule) Basis {
 	return p.At(i, tags[i])
 }
 
-// Basis is that of the rules' group.
+// Basis returns the source location of rule in the release that r describes.
 func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }

@@ -2,34 +2,33 @@ package deployment
 
 import "slices"
 
-// A Checker holds the recorded history of a Deployment's ReplicaSets against the model,
-// without tolerance. It rests on three facts:
+// Checker verifies a recorded history of a Deployment's ReplicaSets against the model, with no
+// tolerance. It relies on three properties:
 //
-//   - All ReplicaSets reach the controller through one watch, so what a pass sees is a
-//     prefix of their stored history.
-//   - Every write names the version it is based on. So between the prefix that a pass saw
-//     and its write, the ReplicaSet had no other version than that pass's earlier writes.
-//   - Passes of a Deployment follow each other, and their prefixes only grow.
+//   - All ReplicaSets reach the controller through one watch, so a reconcile sees a prefix of their
+//     stored history.
+//   - Every write carries a resourceVersion. So between the prefix that a reconcile saw and its
+//     write, only that reconcile changed the ReplicaSet.
+//   - Reconciles of one Deployment are sequential, and their prefixes only grow.
 //
-// A change of spec.replicas is legal if some prefix, and some version of the Deployment,
-// make Reconcile write it. The Deployment comes over another watch and may be older or
-// newer than the prefix: every version is tried that is not older than one that an
-// earlier write proves seen.
+// A change of spec.replicas is legal if Reconcile writes it for some prefix and some version of the
+// Deployment. The Deployment arrives through another watch and may be older or newer than the
+// prefix. The checker tries every version, starting from the newest one that an earlier write
+// proves the controller saw.
 //
-// Feed everything in the order of resourceVersion, which is one count for a whole store.
-// Only changes of spec.replicas, and creations, are judged; all other versions matter too,
-// since each is a prefix.
+// Feed all events in resourceVersion order, which is global to the store. Only creations and
+// changes of spec.replicas are checked, but every version matters because each ends a prefix.
 //
-// Not covered, and so possible false alarms: a pass whose create is answered by "already
-// exists" may use a ReplicaSet newer than its prefix (sync.go:234, v1.37.2), and while the
-// controller lists again after a broken watch, its ReplicaSets may be of different ages.
+// Two cases are not covered and can cause false alarms. A reconcile whose create fails with
+// "already exists" may use a ReplicaSet newer than its prefix (sync.go:234, v1.37.2). While the
+// controller relists after a broken watch, its cached ReplicaSets may have different ages.
 type Checker struct {
 	base    []ReplicaSet // before log[0], oldest first
 	now     []ReplicaSet // after all of log
 	log     []Event
-	low     int  // prefixes shorter than this are too old for the next pass
-	cut     bool // history that the next pass may have seen was dropped
-	dropped bool // some history was
+	low     int  // shortest prefix that the next reconcile can see
+	cut     bool // the next reconcile may have seen dropped history
+	dropped bool // some history was dropped
 
 	specs   []Spec
 	specLow int
@@ -40,24 +39,25 @@ type Checker struct {
 	out  []Scale      // scratch
 }
 
-// An Event is one stored version of a ReplicaSet. Running is not used: see Checker.Running.
+// Event is one stored version of a ReplicaSet. Its Running field is ignored; see
+// Checker.ObservePods.
 type Event struct {
 	ReplicaSet
 	Deleted bool
 }
 
-// The history that a Checker keeps. A controller that is thousands of versions behind is
-// no longer judged; IllegalError.Cut then tells that the history was too short.
+// Limits on the history that a Checker keeps. If the controller lags further behind,
+// IllegalWriteError.Truncated reports that the history was too short.
 const (
 	keepEvents = 4096
 	keepSpecs  = 256
 )
 
-// pods are those of one ReplicaSet that exist, terminating ones included.
+// pods counts the existing pods of one ReplicaSet, including terminating ones.
 type pods struct{ now, least int }
 
-// NewChecker starts with the ReplicaSets that exist already; how they came to their size is
-// not judged.
+// NewChecker returns a Checker that starts from existing ReplicaSets. Their initial sizes are not
+// checked.
 func NewChecker(spec Spec, sets ...ReplicaSet) *Checker {
 	c := &Checker{specs: []Spec{spec}, running: map[string]*pods{}}
 	c.base = slices.Clone(sets)
@@ -69,8 +69,8 @@ func NewChecker(spec Spec, sets ...ReplicaSet) *Checker {
 	return c
 }
 
-// SpecChanged tells the next version of the Deployment's spec. The error says what the API
-// would not have stored.
+// SpecChanged records the next version of the Deployment's spec. It returns an error if the API
+// server would reject the spec.
 func (c *Checker) SpecChanged(spec Spec) error {
 	if err := spec.Validate(); err != nil {
 		return err
@@ -87,14 +87,14 @@ func (c *Checker) SpecChanged(spec Spec) error {
 	return nil
 }
 
-// Restarted tells that another controller process took over. Its first list may be older
-// than what the last process saw.
+// Restarted records that another controller process took over. Its first list may be older than the
+// previous process's cache.
 func (c *Checker) Restarted() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }
 
-// Running tells how many pods of a ReplicaSet exist, terminating ones included but not
-// those that failed or succeeded. Without it a Recreate rollout is judged by
-// status.replicas alone. Pods come over a third watch; the smallest number since their
-// ReplicaSet was scaled to 0 is what counts.
+// ObservePods records how many pods of a ReplicaSet exist, including terminating ones but not
+// failed or succeeded ones. Without it, a Recreate rollout is checked against status.replicas
+// alone. Pods arrive through a third watch, so the checker uses the minimum since the ReplicaSet
+// was scaled to 0.
 func (c *Checker) Running(set string, n int) {
 	p := c.running[set]
 	if p == nil {
@@ -104,9 +104,9 @@ func (c *Checker) Running(set string, n int) {
 	p.now, p.least = n, min(p.least, n)
 }
 
-// Observe takes the next stored version of a ReplicaSet. The error is an *IllegalError if
-// the version changed spec.replicas in a way that the controller does not. After an error
-// the history goes on from what was stored.
+// Observe records the next stored version of a ReplicaSet. It returns an *IllegalWriteError if the
+// model cannot explain a change of spec.replicas. After an error, checking continues from the
+// stored state.
 func (c *Checker) Observe(e Event) error {
 	e.ReplicaSet.Running = 0
 	old := find(c.now, e.Name)
@@ -128,7 +128,7 @@ func (c *Checker) Observe(e Event) error {
 	return err
 }
 
-// judge looks for a pass that made the last event.
+// judge searches for a reconcile that explains the last event.
 func (c *Checker) judge(from int, created bool) error {
 	last := len(c.log) - 1
 	lowest, lowestSpec := -1, -1
@@ -154,8 +154,8 @@ func (c *Checker) judge(from int, created bool) error {
 	return nil
 }
 
-// eachPrefix calls f with c.sets at every prefix that the writer of the last event can
-// have seen: no longer than what was stored before, and no older than low.
+// eachPrefix calls f for every prefix that the writer of the last event can have seen, from c.low
+// up to the previous event. During each call, c.sets holds the state at that prefix.
 func (c *Checker) eachPrefix(f func(prefix int)) {
 	c.sets = append(c.sets[:0], c.base...)
 	for prefix := range c.log {
@@ -166,7 +166,7 @@ func (c *Checker) eachPrefix(f func(prefix int)) {
 	}
 }
 
-// view is c.sets with a version of the Deployment.
+// view combines c.sets with one version of the Deployment's spec.
 func (c *Checker) view(spec int) View {
 	v := View{Spec: c.specs[spec], Sets: c.sets, New: NoSet}
 	for i := range v.Sets {
@@ -182,12 +182,12 @@ func (c *Checker) view(spec int) View {
 	return v
 }
 
-// explains says whether the pass c.out, from a view at prefix, wrote the event at last: its
-// writes up to that one are, in order, the next versions of their ReplicaSets.
+// explains reports whether the reconcile in c.out, run at prefix, produced the event at index last.
+// Its writes up to that one must match, in order, the next stored versions of their ReplicaSets.
 func (c *Checker) explains(v *View, prefix, last int) bool {
 	after := prefix
 	for i, w := range c.out {
-		nth := 0 // write of this pass to this ReplicaSet
+		nth := 0 // earlier writes of this reconcile to the same ReplicaSet
 		for _, earlier := range c.out[:i] {
 			if earlier.Set == w.Set {
 				nth++
@@ -205,7 +205,7 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 	return false
 }
 
-// stored finds the version that a write of a pass became, if it is there.
+// findStoredWrite returns the log index of the version that the write w produced, if any.
 func (c *Checker) stored(v *View, prefix, nth int, w Scale) (at int, ok bool) {
 	name := v.Spec.Template
 	var before ReplicaSet
@@ -213,8 +213,8 @@ func (c *Checker) stored(v *View, prefix, nth int, w Scale) (at int, ok bool) {
 		before = v.Sets[w.Set]
 		name = before.Name
 	}
-	// A paused pass may first renew the annotations of the new ReplicaSet, and go on with
-	// the answer. Otherwise a pass that renews them fails with a conflict, since it does so
+	// While paused, a reconcile may first update the new ReplicaSet's annotations and continue with
+	// the response. Otherwise such an update ends in a conflict, because the controller sends it
 	// twice from the same version. sync.go:167, deployment_controller.go:635 (v1.37.2)
 	renewed := !v.Spec.Paused || w.Set != v.New
 	for at = prefix; at < len(c.log); at++ {
@@ -236,11 +236,11 @@ func (c *Checker) stored(v *View, prefix, nth int, w Scale) (at int, ok bool) {
 	return 0, false
 }
 
-// sameStatus holds for a version that the Deployment controller wrote: the status belongs
-// to another controller.
+// sameStatus reports whether two versions have the same status. The Deployment controller never
+// changes a ReplicaSet's status.
 func sameStatus(a, b ReplicaSet) bool { return a.Pods == b.Pods && a.Available == b.Available }
 
-// forget bounds the history. It drops half at a time, so that it is cheap.
+// trimHistory bounds the log. It drops half at a time to keep the cost low.
 func (c *Checker) forget() {
 	if len(c.log) < keepEvents {
 		return
@@ -254,7 +254,7 @@ func (c *Checker) forget() {
 	c.low = max(0, c.low-drop)
 }
 
-// apply makes an event part of sets, which stay sorted.
+// apply applies an event to sets and keeps them sorted.
 func apply(sets []ReplicaSet, e Event) []ReplicaSet {
 	for i := range sets {
 		if sets[i].Name != e.Name {

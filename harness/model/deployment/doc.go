@@ -1,16 +1,15 @@
-// Package deployment says what the Deployment controller of a given Kubernetes version
-// writes to the ReplicaSets of a Deployment.
+// Package deployment models how the Deployment controller of a given Kubernetes version scales a
+// Deployment's ReplicaSets.
 //
-// It is arithmetic, a small simulator and a checker: no clock, no network, no Kubernetes
-// types. Every rule names the source file and line at a tag that it was read from; paths
-// are relative to the repository kubernetes/kubernetes, and below pkg/controller/deployment
-// where only a file is named.
+// It provides formulas, a simulator and a checker for recorded histories, and uses no clock,
+// network or Kubernetes types. Every rule cites its upstream file, line and tag. Paths are relative
+// to kubernetes/kubernetes; a bare file name is in pkg/controller/deployment.
 //
-//	scales := deployment.Reconcile(view)                      // the writes of one pass
-//	trace := deployment.Play(spec, deployment.DeployAt("v2")) // the canonical rollout
-//	envelope := deployment.Explore(spec, deployment.Chaos{})  // all rollouts
-//	checker := deployment.NewChecker(spec)                    // a recorded one
+//	scales := deployment.Reconcile(view)                                    // one reconcile
+//	trace, err := deployment.Simulate(spec, deployment.DeployVersion("v2")) // one rollout
+//	envelope := deployment.Explore(spec, deployment.Chaos{})                // all rollouts
+//	checker := deployment.NewChecker(spec)                                  // a recorded rollout
 //
-// Not modelled: hash collisions, adoption and orphaning, ReplicaSets that others scale,
-// the deprecated rollback annotation, quota and other failing writes.
+// Not modelled: hash collisions, adoption and orphaning, ReplicaSets scaled by other clients, the
+// deprecated rollback annotation, quotas and other failing writes.
 package deployment

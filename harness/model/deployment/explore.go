@@ -2,7 +2,7 @@ package deployment
 
 import "slices"
 
-// Chaos is what may go wrong while Explore looks at all rollouts.
+// Chaos describes the pod failures that Explore considers.
 type Chaos struct {
 	// Ready limits how many pods of the new version are ever available at once; 0 is no
 	// limit, NoneReady is none.
@@ -11,34 +11,34 @@ type Chaos struct {
 	Losses int
 }
 
-// NoneReady as Chaos.Ready is a version that never comes up.
+// NoneReady is the value of Chaos.Ready for a version whose pods never become available.
 const NoneReady = -1
 
-// An Envelope bounds all rollouts.
+// Envelope holds the bounds that apply to all possible rollouts.
 type Envelope struct {
-	// Enumerated is false when there were too many states. Then only the fenceposts are
-	// given: LeastAvailable and MostTotal are what the controller aims at.
+	// Enumerated is false if there were too many states. The bounds are then only the limits that
+	// follow from maxUnavailable and maxSurge.
 	Enumerated bool
 	States     int
-	// LeastAvailable is the smallest number of available pods of all versions.
+	// MinAvailable is the lowest number of available pods, summed over all versions.
 	LeastAvailable int
-	// MostTotal is the greatest sum of spec.replicas; MostPods that of pods that are not
-	// terminating. Pods can exceed MostTotal for a moment: the controller counts what it
-	// wants, and pods of an old ReplicaSet that was scaled down may not be deleted yet.
+	// MaxTotal is the highest sum of spec.replicas, and MaxPods the highest number of
+	// non-terminating pods. MaxPods can exceed MaxTotal, because the controller counts desired pods
+	// while a scaled-down ReplicaSet may not have deleted its pods yet.
 	MostTotal, MostPods int
-	// Ends are the distinct sizes at which nothing can change any more, by version and
-	// oldest first, each followed by its available pods.
+	// Ends lists the distinct states in which nothing can change any more.
 	Ends []End
-	// Unique is true if the order of the changes of spec.replicas is the same in all
-	// rollouts; then Orders has the sizes of each version, as a watch sees them.
+	// Unique is true if spec.replicas changes in the same order in all rollouts. Orders then holds
+	// the successive sizes of each version.
 	Unique bool
 	Orders map[string][]int
 }
 
-// An End is a state without a next one.
+// FinalState holds the desired and available pods of each version, oldest first, at the end of a
+// rollout.
 type End struct{ Replicas, Available []int }
 
-// Limits of the exploration: a count has 6 bits of a state, a ReplicaSet three counts.
+// Limits of the exploration. A state uses 6 bits per count and three counts per ReplicaSet.
 const (
 	maxCount  = 63
 	maxSets   = 3
@@ -46,14 +46,14 @@ const (
 	maxLosses = 255
 )
 
-// Explore looks at all rollouts to spec.Template from the given ReplicaSets, or from a
-// complete First if none are given: passes, single pods that become available or are
-// deleted, and losses, in any order. Pods are created at once, since a pod that is not
-// created yet counts like one that is not available.
+// Explore enumerates all rollouts to spec.Template. It starts from the given ReplicaSets, or from a
+// fully available InitialVersion. It interleaves reconciles with single pods that become available,
+// are deleted or fail. Pods are created immediately, because a missing pod counts the same as an
+// unavailable one.
 //
-// Every pass sees the present. With one old ReplicaSet the fenceposts hold for a lagging
-// controller too; with several, a pass that misses its own last write to one of them can
-// exceed both for a while.
+// Every reconcile sees the current state. With one old ReplicaSet the bounds also hold for a
+// lagging controller. With several, a reconcile that misses its own last write can briefly exceed
+// both bounds.
 func Explore(spec Spec, chaos Chaos, sets ...ReplicaSet) Envelope {
 	if len(sets) == 0 {
 		sets = []ReplicaSet{{
@@ -79,7 +79,7 @@ type explorer struct {
 	sets   []ReplicaSet
 	latest int // index of the new ReplicaSet in sets
 	chaos  Chaos
-	limit  int // of available pods of the new version
+	limit  int // maximum available pods of the new version
 	seen   stateSet
 	queue  []state
 	out    []Scale
@@ -90,7 +90,7 @@ type explorer struct {
 	from state
 }
 
-// step is a pass's writes and the sizes after it.
+// step holds the writes of one reconcile and the resulting sizes.
 type step struct {
 	to     state
 	scales []Scale
@@ -135,7 +135,7 @@ func (x *explorer) encode(losses int) state {
 	return s
 }
 
-// absent is missing, or 0 once the new ReplicaSet exists.
+// absent returns the missing flag until the new ReplicaSet exists, and 0 afterwards.
 func (x *explorer) absent() state {
 	if x.view.New == NoSet {
 		return missing
@@ -145,7 +145,7 @@ func (x *explorer) absent() state {
 
 func (x *explorer) decode(s state) (losses int) {
 	x.view.Sets, x.view.New = x.sets, x.latest
-	if s&missing != 0 { // then it is the youngest
+	if s&missing != 0 { // a missing ReplicaSet is always the last
 		x.view.Sets, x.view.New = x.sets[:x.latest], NoSet
 	}
 	s &^= missing
@@ -158,7 +158,7 @@ func (x *explorer) decode(s state) (losses int) {
 	return int(s)
 }
 
-// sizes is the state with the wanted sizes only.
+// sizes masks out everything but the desired sizes.
 func (x *explorer) sizes(s state) state {
 	mask := state(0)
 	for range x.sets {
@@ -187,7 +187,7 @@ func (x *explorer) visit(s state) {
 	}
 }
 
-// expand visits what can follow.
+// expand visits all successors of s.
 func (x *explorer) expand(s state) {
 	losses := x.decode(s)
 	x.measure()
@@ -202,8 +202,8 @@ func (x *explorer) expand(s state) {
 	}
 }
 
-// pass applies the writes of a pass at once: what happens between them can as well
-// happen after the last, since no pod move depends on another ReplicaSet.
+// reconcile applies all writes of one reconcile at once. This loses no states, because no pod
+// change depends on another ReplicaSet.
 func (x *explorer) pass(s state, losses int) bool {
 	x.out = AppendPass(x.out[:0], &x.view)
 	if len(x.out) == 0 {
@@ -225,7 +225,7 @@ func (x *explorer) pass(s state, losses int) bool {
 	return changed
 }
 
-// follow notes the order of sizes.
+// follow records a transition between sizes, to detect whether the order is unique.
 func (x *explorer) follow(from, to state) {
 	a, b := x.sizes(from), x.sizes(to)
 	known, ok := x.next[a]
@@ -238,7 +238,8 @@ func (x *explorer) follow(from, to state) {
 	}
 }
 
-// podMoves are the deletion of a pod too many, one that becomes available, and a loss.
+// podMoves visits the states in which one surplus pod is deleted, one pod becomes available, or one
+// pod fails.
 func (x *explorer) podMoves(i int, s state, losses int) (moved bool) {
 	r := &x.view.Sets[i]
 	was := *r
@@ -297,7 +298,7 @@ func (x *explorer) envelope() Envelope {
 	return e
 }
 
-// orders follows the only next sizes from the start.
+// orders returns each version's successive sizes. The order must be unique.
 func (x *explorer) orders() map[string][]int {
 	x.decode(x.from)
 	orders := map[string][]int{}

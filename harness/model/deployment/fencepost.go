@@ -8,22 +8,22 @@ import (
 	"strings"
 )
 
-// IntOrPercent is a number of pods, or a share of spec.replicas. The zero value is 0 pods.
+// IntOrPercent is a number of pods or a percentage of spec.replicas. The zero value is 0 pods.
 type IntOrPercent struct {
 	value   int32
 	percent bool
 }
 
-// Int is a number of pods.
+// Int returns an absolute number of pods.
 func Int(n int) IntOrPercent { return IntOrPercent{value: clamp(n)} }
 
-// Percent is a share of spec.replicas.
+// Percent returns a percentage of spec.replicas.
 func Percent(n int) IntOrPercent { return IntOrPercent{value: clamp(n), percent: true} }
 
 func clamp(n int) int32 { return int32(max(0, min(n, math.MaxInt32))) }
 
-// ParseIntOrPercent reads "3" or "25%". As the API does, it refuses anything but digits
-// and one percent sign. pkg/apis/apps/validation/validation.go:542 (v1.37.2)
+// ParseIntOrPercent parses "3" or "25%". Like the API server, it accepts only digits and one
+// percent sign. pkg/apis/apps/validation/validation.go:542 (v1.37.2)
 func ParseIntOrPercent(s string) (IntOrPercent, error) {
 	digits, percent := strings.CutSuffix(s, "%")
 	for _, r := range digits {
@@ -38,10 +38,10 @@ func ParseIntOrPercent(s string) (IntOrPercent, error) {
 	return IntOrPercent{value: int32(n), percent: percent}, nil
 }
 
-// ParamType names the form for lists of parameters.
+// ParamType returns the type name shown in parameter lists.
 func (IntOrPercent) ParamType() string { return "number or %" }
 
-// IsPercent says whether it is a share.
+// IsPercent reports whether v is a percentage.
 func (v IntOrPercent) IsPercent() bool { return v.percent }
 
 // Value is the number before the percent sign, or the number of pods.
@@ -80,7 +80,7 @@ func (v *IntOrPercent) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// up is the share of total, rounded up.
+// up resolves v against total, rounding up.
 func (v IntOrPercent) up(total int) int {
 	if !v.percent {
 		return int(v.value)
@@ -88,7 +88,7 @@ func (v IntOrPercent) up(total int) int {
 	return (int(v.value)*total + 99) / 100
 }
 
-// down is the share of total, rounded down.
+// down resolves v against total, rounding down.
 func (v IntOrPercent) down(total int) int {
 	if !v.percent {
 		return int(v.value)
@@ -107,8 +107,8 @@ func Fenceposts(replicas int, surge, unavailable IntOrPercent) (s, u int) {
 	return s, u
 }
 
-// Validate refuses what the API refuses: both written as 0, and unavailable above 100 %.
-// Surge may exceed 100 %, and both numbers of pods may exceed replicas.
+// Validate rejects the same values as the API server: both set to 0, or maxUnavailable above 100 %.
+// maxSurge may exceed 100 %, and absolute values may exceed replicas.
 // pkg/apis/apps/validation/validation.go:589 (v1.37.2)
 func Validate(surge, unavailable IntOrPercent) error {
 	if surge.value == 0 && unavailable.value == 0 {

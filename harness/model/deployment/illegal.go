@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// IllegalError is a write that the controller does not make in any state that it can have
-// seen. Its text names the latest one.
+// IllegalWriteError reports a write that the model cannot explain from any state that the
+// controller can have seen. Its message describes the latest such state.
 type IllegalError struct {
 	Set      string
 	From, To int
@@ -17,7 +17,7 @@ type IllegalError struct {
 	Cut      bool    // older history was dropped
 }
 
-// Error is one line.
+// Error returns a one-line description.
 func (e *IllegalError) Error() string {
 	var b strings.Builder
 	if e.Created {
@@ -35,7 +35,7 @@ func (e *IllegalError) Error() string {
 	return b.String()
 }
 
-// String is such as "10 wanted, 3 surge, 2 unavailable, old 5 (5 available), new 8 (2 available)".
+// String summarizes the spec and each ReplicaSet's desired and available pods.
 func (v View) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d wanted", v.Spec.Replicas)
@@ -61,7 +61,7 @@ func (v View) String() string {
 	return b.String()
 }
 
-// Describe is such as "v2 → 5, v1 → 3", or "nothing".
+// Describe formats writes as "v2 → 5, v1 → 3", or returns "nothing".
 func (v View) Describe(scales []Scale) string {
 	var parts []string
 	for _, s := range scales {
@@ -83,7 +83,7 @@ func (v View) name(set int) string {
 	return v.Sets[set].Name
 }
 
-// illegal describes the last event, which no pass made.
+// illegal builds the error for the last event, which no reconcile explains.
 func (c *Checker) illegal(from int, created bool) *IllegalError {
 	e := c.log[len(c.log)-1]
 	err := &IllegalError{Set: e.Name, From: from, To: e.Replicas, Created: created, Cut: c.cut}

@@ -5,18 +5,17 @@ import (
 	"slices"
 )
 
-// All is no limit to the pods of a version that become available.
+// NoLimit allows all pods of a version to become available.
 const All = -1
 
-// A Machine is one Deployment, its controller and the ReplicaSet controller, without lag:
-// after each pass the ReplicaSet controller creates or deletes all pods that differ, and
-// then pods become available one by one. Its methods are moves of the environment; Settle
-// lets both controllers act until nothing changes.
+// Machine simulates one Deployment, its controller and the ReplicaSet controller, without cache
+// lag. After each reconcile, pods are created or deleted at once and then become available one by
+// one. Settle runs both controllers until nothing changes.
 type Machine struct {
 	spec   Spec
 	sets   []ReplicaSet   // oldest first
-	limits map[string]int // of available pods by version; All if not named
-	slow   bool           // terminating pods stay until Gone
+	limits map[string]int // maximum available pods by version; unlimited if absent
+	slow   bool           // terminating pods stay until FinishTermination
 	trace  Trace
 	clock  int64
 }
@@ -34,7 +33,7 @@ func (m *Machine) Spec() Spec { return m.spec }
 // View is what the controller sees now.
 func (m *Machine) View() View { return NewView(m.spec, m.sets...) }
 
-// ReplicaSet returns the one of that version, and whether it exists.
+// ReplicaSet returns the ReplicaSet of a version and whether it exists.
 func (m *Machine) ReplicaSet(version string) (ReplicaSet, bool) {
 	if r := find(m.sets, version); r != nil {
 		return *r, true
@@ -55,7 +54,7 @@ func (m *Machine) ResetTrace() {
 	m.trace = Trace{Spec: m.spec, Start: m.row("start", nil)}
 }
 
-// Limit lets no more than n pods of a version be available, now and later. All lifts it.
+// LimitAvailable caps a version's available pods at n from now on. NoLimit removes the cap.
 func (m *Machine) Limit(version string, n int) {
 	if m.limits[version] = n; n == All {
 		delete(m.limits, version)
@@ -92,10 +91,10 @@ func (m *Machine) change(event string, edit func(*Spec)) {
 	m.record(event, nil)
 }
 
-// KeepTerminating makes deleted pods stay, terminating, until Gone.
+// KeepTerminating keeps deleted pods in the terminating state until FinishTermination.
 func (m *Machine) KeepTerminating() { m.slow = true }
 
-// Gone ends the pods that are terminating.
+// FinishTermination removes all terminating pods.
 func (m *Machine) Gone() {
 	for i := range m.sets {
 		m.sets[i].Running = m.sets[i].Pods
@@ -103,8 +102,8 @@ func (m *Machine) Gone() {
 	m.record("terminated", nil)
 }
 
-// Pass lets the controller reconcile once and the ReplicaSet controller catch up. It
-// reports whether anything was written.
+// Reconcile runs the Deployment controller once, then the ReplicaSet controller. It reports whether
+// anything was written.
 func (m *Machine) Pass() bool {
 	v := m.View()
 	m.sets = v.Sets
@@ -131,9 +130,9 @@ func (m *Machine) write(v View, s Scale) {
 	r.Replicas, r.Desired, r.Max = s.To, m.spec.Replicas, m.spec.Most()
 }
 
-// catchUp is the ReplicaSet controller: it creates missing pods and deletes those too
-// many, those that are not ready first.
-// pkg/controller/replicaset/replica_set.go:649, pkg/controller/controller_utils.go:843 (v1.37.2)
+// syncPods models the ReplicaSet controller. It creates missing pods and deletes surplus pods,
+// unready ones first. pkg/controller/replicaset/replica_set.go:649,
+// pkg/controller/controller_utils.go:843 (v1.37.2)
 func (m *Machine) catchUp() {
 	for i := range m.sets {
 		r := &m.sets[i]
@@ -146,8 +145,8 @@ func (m *Machine) catchUp() {
 	}
 }
 
-// Ready makes one more pod available: of the wanted version, or else of the oldest one
-// that lacks some. It reports whether there was one.
+// Ready makes one more pod available and reports whether it could. It prefers the desired version,
+// then the oldest.
 func (m *Machine) Ready() bool {
 	if r := find(m.sets, m.spec.Template); r != nil && m.readyOne(r) {
 		return true

@@ -2,10 +2,10 @@ package deployment
 
 import "fmt"
 
-// A Move is something that happens to a Deployment that has come to rest.
+// DeploymentMove is a change applied to a Deployment in steady state.
 type Move func(*Machine)
 
-// DeployAt applies another version whose pods all become available, one by one.
+// DeployVersion returns a move that deploys a version whose pods all become available, one by one.
 func DeployAt(version string) Move { return DeployLimited(version, All) }
 
 // DeployLimited applies another version of which at most ready pods ever become
@@ -23,16 +23,15 @@ func ScaleTo(replicas int) Move { return func(m *Machine) { m.Scale(replicas) } 
 // Recover lifts the limit on a version.
 func Recover(version string) Move { return func(m *Machine) { m.Limit(version, All) } }
 
-// First is the version that Play starts with, complete and available.
+// InitialVersion is the fully available version that Simulate starts with.
 const First = "v1"
 
 // settleLimit is far above what any rollout needs: each pod is written and becomes
 // available once or twice.
 func settleLimit(spec Spec) int { return 1000 + 100*spec.Most() }
 
-// Play is the canonical trace of a Deployment whose version First is up: each move, and
-// then both controllers until nothing changes. Where a rollout stalls, the last row has
-// the exact counts at which it does.
+// Simulate starts from InitialVersion, applies each move, runs both controllers until nothing
+// changes, and returns the trace. If a rollout stalls, the last row has its exact pod counts.
 func Play(spec Spec, moves ...Move) (Trace, error) {
 	if err := spec.Validate(); err != nil {
 		return Trace{}, err

@@ -1,7 +1,7 @@
 package deployment
 
-// scalingEvent says whether an active ReplicaSet was last scaled for another number of
-// replicas. sync.go:538 (v1.37.2), :540 (v1.34.2)
+// scalingEvent reports whether spec.replicas changed since an active ReplicaSet was last scaled.
+// sync.go:538 (v1.37.2), :540 (v1.34.2)
 func (v *View) scalingEvent() bool {
 	for i := range v.Sets {
 		r := &v.Sets[i]
@@ -12,8 +12,8 @@ func (v *View) scalingEvent() bool {
 	return false
 }
 
-// scale is the pass of a paused Deployment and of a changed spec.replicas. It creates
-// nothing. sync.go:307 (v1.37.2)
+// scale reconciles a Deployment that is paused or whose spec.replicas changed. It creates no
+// ReplicaSet. sync.go:307 (v1.37.2)
 func (p *pass) scale() {
 	active, only := 0, NoSet
 	for i := range p.Sets {
@@ -49,7 +49,7 @@ func (p *pass) scaleOnly(only int) {
 	}
 }
 
-// saturated is a new ReplicaSet with all pods available and scaled for the present size.
+// saturated reports whether the new ReplicaSet is fully scaled and available.
 // util/deployment_util.go:848 (v1.37.2), :851 (v1.34.2)
 func (v *View) saturated() bool {
 	if v.New == NoSet {
@@ -59,9 +59,9 @@ func (v *View) saturated() bool {
 	return r.Replicas == n && r.Desired == n && r.Available == n
 }
 
-// proportional shares a change of size among the active ReplicaSets, largest first; the
-// largest also takes what rounding left. A ReplicaSet that keeps its size still gets new
-// annotations. sync.go:332 (v1.37.2)
+// proportional distributes a size change over the active ReplicaSets, largest first. The largest
+// also gets the rounding remainder. A ReplicaSet that keeps its size still gets new annotations.
+// sync.go:332 (v1.37.2)
 func (p *pass) proportional() {
 	allowed, total := 0, p.total()
 	if p.Spec.Replicas > 0 {
@@ -83,8 +83,8 @@ func (p *pass) proportional() {
 	p.dropUnchanged(from)
 }
 
-// appendActive lists the active ReplicaSets in the order in which they share: larger
-// first, and of equals the younger first when growing, the older when shrinking.
+// appendActive lists the active ReplicaSets, largest first. Ties go to the newer one when scaling
+// up and to the older one when scaling down.
 func (p *pass) appendActive(add int) {
 	from := len(p.out)
 	for i := len(p.Sets) - 1; i >= 0; i-- {
@@ -99,7 +99,7 @@ func (p *pass) appendActive(add int) {
 		}
 		return
 	}
-	list := p.out[from:] // insertion sort: a handful, and no allocation
+	list := p.out[from:] // insertion sort: the list is short, and this does not allocate
 	for i := range list {
 		for j := i; j > 0 && before(list[j], list[j-1], add); j-- {
 			list[j], list[j-1] = list[j-1], list[j]
@@ -118,8 +118,8 @@ func before(a, b Scale, add int) bool {
 	return a.Set < b.Set
 }
 
-// dropUnchanged keeps what is written: a new size, or annotations that differ.
-// sync.go:407 (v1.37.2), :412 (v1.34.2)
+// dropUnchanged removes writes that change neither the size nor the annotations. sync.go:407
+// (v1.37.2), :412 (v1.34.2)
 func (p *pass) dropUnchanged(from int) {
 	kept := p.out[:from]
 	for _, s := range p.out[from:] {
@@ -131,8 +131,8 @@ func (p *pass) dropUnchanged(from int) {
 	p.out = kept
 }
 
-// proportion is the share of one ReplicaSet, bounded by what is left to share.
-// util/deployment_util.go:479 (v1.37.2), :480 (v1.34.2)
+// proportion returns one ReplicaSet's part of the size change, capped at the undistributed
+// remainder. util/deployment_util.go:479 (v1.37.2), :480 (v1.34.2)
 func (v *View) proportion(set, add, added int) int {
 	if add == 0 || add == added {
 		return 0
@@ -144,9 +144,8 @@ func (v *View) proportion(set, add, added int) int {
 	return max(fraction, add-added)
 }
 
-// fraction keeps a ReplicaSet's part of the largest total that was allowed when it was
-// last scaled. Halves are rounded away from zero.
-// util/deployment_util.go:501 (v1.37.2), :502 (v1.34.2)
+// fraction returns the size change that keeps a ReplicaSet's ratio to its max-replicas annotation.
+// Halves round away from zero. util/deployment_util.go:501 (v1.37.2), :502 (v1.34.2)
 func (v *View) fraction(r *ReplicaSet) int {
 	if v.Spec.Replicas == 0 {
 		return -r.Replicas

@@ -1,13 +1,12 @@
 package deployment
 
-// Reconcile returns the writes of one pass of the controller, in order.
-// deployment_controller.go:574 (v1.37.2), :590 (v1.34.2)
+// Reconcile returns the writes of one reconcile, in order. deployment_controller.go:574 (v1.37.2),
+// :590 (v1.34.2)
 //
-// A pass sees all ReplicaSets at one moment; what it wrote itself it sees as written. A
-// write that fails (its ReplicaSet has a newer version) ends the pass.
+// A reconcile sees one snapshot of all ReplicaSets, plus its own writes. A write conflict ends it.
 func Reconcile(v View) []Scale { return AppendPass(nil, &v) }
 
-// AppendPass is Reconcile into a slice that the caller owns.
+// AppendReconcile is like Reconcile, but appends the writes to out.
 func AppendPass(out []Scale, v *View) []Scale {
 	p := pass{View: v, out: out, first: len(out)}
 	switch {
@@ -21,17 +20,17 @@ func AppendPass(out []Scale, v *View) []Scale {
 	return p.out
 }
 
-// pass is one run of syncDeployment.
+// reconciler holds the state of one syncDeployment call.
 type pass struct {
 	*View
 	out   []Scale
-	first int // of this pass in out
+	first int // index in out of this reconcile's first write
 
-	created bool // the new ReplicaSet, in this pass
-	size    int  // its size then
+	created bool // this reconcile created the new ReplicaSet
+	size    int  // initial size of the created ReplicaSet
 }
 
-// replicas is the size of a ReplicaSet, as this pass wrote it.
+// replicas returns a ReplicaSet's size, including this reconcile's writes.
 func (p *pass) replicas(set int) int {
 	for i := len(p.out) - 1; i >= p.first; i-- {
 		if p.out[i].Set == set {
@@ -58,10 +57,10 @@ func (p *pass) create() {
 	p.out = append(p.out, Scale{NoSet, 0, p.size, RuleCreate})
 }
 
-// fresh is the new ReplicaSet's size and available pods.
+// newSetCounts returns the new ReplicaSet's size and available pods.
 func (p *pass) fresh() (size, available int) {
 	if p.New == NoSet {
-		return p.size, 0 // an answer to a create has no status
+		return p.size, 0 // a create response has no status
 	}
 	return p.replicas(p.New), p.Sets[p.New].Available
 }
@@ -78,9 +77,8 @@ func (p *pass) total() int {
 	return sum
 }
 
-// newSize is the size that the surge allows the new ReplicaSet. It counts wanted pods, so
-// pods that a ReplicaSet has still to delete do not hold it back.
-// util/deployment_util.go:817 (v1.37.2), :820 (v1.34.2)
+// newSize returns the size that maxSurge allows for the new ReplicaSet. It counts desired pods, so
+// pods awaiting deletion do not limit it. util/deployment_util.go:817 (v1.37.2), :820 (v1.34.2)
 func (p *pass) newSize(now int) int {
 	if p.Spec.Recreate {
 		return p.Spec.Replicas
@@ -92,8 +90,8 @@ func (p *pass) newSize(now int) int {
 	return now + min(room, p.Spec.Replicas-now)
 }
 
-// rolling is one pass of a rolling update. A pass that only created the new ReplicaSet
-// goes on to the old ones. rolling.go:31 (v1.37.2)
+// rolling reconciles a rolling update. After creating the new ReplicaSet, it continues with the old
+// ones. rolling.go:31 (v1.37.2)
 func (p *pass) rolling() {
 	if p.New == NoSet {
 		p.create()
@@ -104,11 +102,11 @@ func (p *pass) rolling() {
 	p.scaleOld()
 }
 
-// scaleNew is reconcileNewReplicaSet. rolling.go:68 (v1.37.2)
+// scaleNew models reconcileNewReplicaSet. rolling.go:68 (v1.37.2)
 func (p *pass) scaleNew() bool {
 	size, _ := p.fresh()
 	if p.New == NoSet || size == p.Spec.Replicas {
-		return false // what was created already has the size that newSize would give
+		return false // a just-created ReplicaSet already has the size from newSize
 	}
 	if size > p.Spec.Replicas {
 		return p.write(p.New, p.Spec.Replicas, RuleNew)
@@ -116,8 +114,8 @@ func (p *pass) scaleNew() bool {
 	return p.write(p.New, p.newSize(size), RuleNew)
 }
 
-// scaleOld is reconcileOldReplicaSets. The pods that the new ReplicaSet still lacks are
-// not taken from the old ones. rolling.go:86 (v1.37.2)
+// scaleOld models reconcileOldReplicaSets. Unavailable new pods reduce how far the old ReplicaSets
+// may shrink. rolling.go:86 (v1.37.2)
 func (p *pass) scaleOld() {
 	size, available := p.fresh()
 	total := p.total()
@@ -131,10 +129,9 @@ func (p *pass) scaleOld() {
 	p.scaleDown()
 }
 
-// cleanUnhealthy takes unavailable pods from old ReplicaSets, oldest first, at most that
-// many. It gives up at a ReplicaSet with more available pods than it wants, which has yet
-// to delete some: upstream computes a negative count, calls it an invalid request and
-// drops the error. What was written before stays. rolling.go:155 (v1.37.2)
+// cleanUnhealthy removes up to maximum unavailable pods from old ReplicaSets, oldest first. It
+// stops at a ReplicaSet with more available than desired pods, where upstream computes a negative
+// count and drops the resulting error. Earlier writes remain. rolling.go:155 (v1.37.2)
 func (p *pass) cleanUnhealthy(most int) bool {
 	done := 0
 	for i := range p.Sets {
@@ -155,9 +152,9 @@ func (p *pass) cleanUnhealthy(most int) bool {
 	return true
 }
 
-// scaleDown takes from old ReplicaSets, oldest first, what is available above the lower
-// fencepost. Available pods of an old ReplicaSet that wants none are not counted.
-// rolling.go:193 (v1.37.2)
+// scaleDown shrinks old ReplicaSets, oldest first, by the number of available pods above
+// MinAvailable. It ignores available pods of ReplicaSets already scaled to 0. rolling.go:193
+// (v1.37.2)
 func (p *pass) scaleDown() {
 	_, spare := p.fresh()
 	spare -= p.Spec.Least()

@@ -1,7 +1,7 @@
 package deployment
 
-// recreate is one pass with the Recreate strategy: old ReplicaSets to 0; the new one, when
-// no old pod is left. recreate.go:29 (v1.37.2)
+// recreate reconciles the Recreate strategy. It scales old ReplicaSets to 0, and scales up the new
+// one once no old pod is left. recreate.go:29 (v1.37.2)
 func (p *pass) recreate() {
 	scaled := false
 	for i := range p.Sets {
@@ -19,9 +19,8 @@ func (p *pass) recreate() {
 	p.write(p.New, p.Spec.Replicas, RuleRecreateUp)
 }
 
-// oldPodsRunning counts terminating pods too: they are in no status.replicas, but the
-// controller looks at the pods themselves. Failed and succeeded ones do not count.
-// recreate.go:99 (v1.37.2)
+// oldPodsRunning reports whether old pods exist. Terminating pods count, although status.replicas
+// omits them. Failed and succeeded pods do not. recreate.go:99 (v1.37.2)
 func (v *View) oldPodsRunning() bool {
 	for i := range v.Sets {
 		if i != v.New && (v.Sets[i].Pods > 0 || v.Sets[i].Running > 0) {

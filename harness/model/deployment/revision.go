@@ -14,12 +14,12 @@ const KeepAll = -1
 type Revision struct {
 	Number   int
 	Template string
-	// Active is false once spec.replicas, status.replicas and the observed generation say
-	// that it has no pods; only then may it be removed.
+	// Active is false once spec.replicas, status.replicas and observedGeneration show that the
+	// ReplicaSet has no pods. Only then can it be deleted.
 	Active bool
-	// Current is the ReplicaSet of the wanted template.
+	// Current is true for the ReplicaSet with the desired template.
 	Current bool
-	// Past are numbers that it had before, oldest first: the annotation revision-history.
+	// Past lists earlier revision numbers, oldest first, as in the revision-history annotation.
 	Past []int
 
 	created int
@@ -35,10 +35,10 @@ type History struct {
 	created int
 }
 
-// NewHistory is that of a Deployment without ReplicaSets.
+// NewHistory returns the history of a Deployment without ReplicaSets.
 func NewHistory(name string, limit int) *History { return &History{Name: name, Limit: limit} }
 
-// The errors of kubectl rollout undo. ErrSkipped is a message and no failure there.
+// The errors of kubectl rollout undo. kubectl prints ErrSkipped but does not fail.
 var (
 	ErrNoHistory        = errors.New("no rollout history found")
 	ErrRevisionNotFound = errors.New("unable to find specified revision")
@@ -46,7 +46,7 @@ var (
 	ErrSkipped          = errors.New("skipped rollback")
 )
 
-// Revisions returns the present ones by number.
+// Revisions returns the retained revisions, sorted by number.
 func (h *History) Revisions() []Revision {
 	out := slices.Clone(h.sets)
 	slices.SortFunc(out, byRevision)
@@ -59,7 +59,7 @@ func byRevision(a, b Revision) int {
 	return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.created, b.created))
 }
 
-// Current returns the revision of the wanted template; it is zero before the first Update.
+// Current returns the revision of the desired template, or the zero value before the first Update.
 func (h *History) Current() Revision {
 	for _, r := range h.sets {
 		if r.Current {
@@ -69,12 +69,11 @@ func (h *History) Current() Revision {
 	return Revision{}
 }
 
-// Update applies a template and lets the controller number it. A template that a
-// ReplicaSet has already makes no new one: that ReplicaSet takes the highest number + 1,
-// and its old number is gone. The present template changes nothing.
-// util/deployment_util.go:232 (v1.37.2), sync.go:146 (v1.37.2)
+// Update applies a template and assigns its revision number. If a ReplicaSet already has the
+// template, it is renumbered to the highest revision + 1. Applying the current template changes
+// nothing. util/deployment_util.go:232 (v1.37.2), sync.go:146 (v1.37.2)
 //
-// A paused Deployment renumbers a ReplicaSet that is there, but creates none.
+// A paused Deployment renumbers an existing ReplicaSet but creates none.
 func (h *History) Update(template string) {
 	at := slices.IndexFunc(h.sets, func(r Revision) bool { return r.Template == template })
 	if at < 0 && h.Paused {
@@ -114,12 +113,11 @@ func (h *History) Finish() (removed []Revision) {
 	return h.Cleanup()
 }
 
-// Cleanup removes old ReplicaSets beyond the limit, lowest revision first, and returns
-// them. The current one never counts. One that still has pods is passed over, but takes up
-// its place among those to be removed: no higher revision goes in its stead.
+// Cleanup deletes and returns old ReplicaSets beyond revisionHistoryLimit, lowest revision first.
+// The current one never counts. A ReplicaSet that still has pods is skipped, and no higher revision
+// is deleted instead.
 //
-// The controller does it in every pass while a rollout is complete, and while the
-// Deployment is paused, even in the middle of a rollout.
+// The controller cleans up in every reconcile of a complete or paused Deployment, even mid-rollout.
 // sync.go:441, :69 (v1.37.2), :443 (v1.34.2)
 func (h *History) Cleanup() (removed []Revision) {
 	if h.Limit == KeepAll {
@@ -157,14 +155,15 @@ func (h *History) UndoTo(n int) error {
 	return nil
 }
 
-// CanRollback says why UndoTo(n) would change nothing; nil if it would.
+// CanRollback returns the error that UndoTo(n) would return, without changing the history.
 func (h *History) CanRollback(n int) error {
 	trial := *h
 	trial.sets = slices.Clone(h.sets)
 	return trial.UndoTo(n)
 }
 
-// target is k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2).
+// target returns the revision that undo selects.
+// k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)
 func (h *History) target(n int) (Revision, error) {
 	revisions := h.Revisions()
 	if n == 0 {

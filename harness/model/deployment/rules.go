@@ -20,29 +20,27 @@ const (
 // Groups returns all groups, oldest first.
 func Groups() []Group { return []Group{Group129, Group134, Group135, Group137} }
 
-// begins are the first releases of the groups after the oldest.
+// groupStarts holds the first release of every group but the oldest.
 var begins = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
 
-// Rules is plain data: one field for each behaviour that differs between versions. None of
-// them changes a size: the sizes are written by the same arithmetic in all groups, so
-// Reconcile takes no rules.
+// Rules has one field for each behaviour that differs between versions. None affects ReplicaSet
+// sizes, so Reconcile takes no Rules.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// ComesBackInTime looks at a pod again minReadySeconds after it became ready; before, a
-	// second later. pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
+	// RequeuesAtMinReady rechecks a pod minReadySeconds after it became ready. Older releases wait
+	// a second longer. pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
 	ComesBackInTime bool
 
-	// WakesForEveryPod syncs a Recreate Deployment at every pod that goes; before, only at
-	// the last one of all its ReplicaSets, counted with a live list.
+	// SyncsOnEveryPodDeletion syncs a Recreate Deployment whenever one of its pods is deleted.
+	// Older releases sync only after the last pod, which they detect with a live list.
 	// deployment_controller.go:336 (v1.37.2), :356 (v1.34.2)
 	WakesForEveryPod bool
 
-	// ReportsTerminating fills status.terminatingReplicas of ReplicaSets and Deployments:
-	// a terminating pod that goes is then one more version of its ReplicaSet. The field
-	// takes part in no decision. sync.go:513 (v1.37.2);
-	// pkg/features/kube_features.go:1554 (v1.37.2), on by default since 1.35
+	// ReportsTerminating sets status.terminatingReplicas on ReplicaSets and Deployments, so each
+	// pod that finishes terminating causes another ReplicaSet version. No decision uses the field.
+	// sync.go:513 (v1.37.2); pkg/features/kube_features.go:1554 (v1.37.2), on by default since 1.35
 	ReportsTerminating bool
 }
 
@@ -59,9 +57,9 @@ func RulesForGroup(group Group) Rules {
 	return Rules{Group: Group137, ComesBackInTime: true, ReportsTerminating: true, WakesForEveryPod: true}
 }
 
-// RulesFor returns the rules of a release such as "v1.37.2". A release that nobody read
-// gets the nearest group with known false, and so does anything that is not a release
-// (a directory build), which gets the newest.
+// RulesFor returns the rules of a release such as "v1.37.2". For a release whose source was not
+// reviewed, it returns the nearest group and known is false. A non-release, such as a directory
+// build, gets the newest group.
 func RulesFor(version string) (rules Rules, known bool) {
 	group, known := k8sversion.Find(version, begins...)
 	return RulesForGroup(Groups()[group]), known

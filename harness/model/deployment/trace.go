@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Write is a Scale by name.
+// Write is a Scale that identifies its ReplicaSet by version name.
 type Write struct {
 	Version  string
 	From, To int
@@ -19,10 +19,9 @@ type VersionRow struct {
 	Replicas, Pods, Available int
 }
 
-// A Row is one event and the state after it: a move, a pass that wrote, or a pod that
-// became available.
+// Row is the state after one event: a move, a reconcile that wrote, or a pod that became available.
 type Row struct {
-	// Event is empty in a pass; then there are Writes.
+	// Event is empty for a reconcile, which sets Writes instead.
 	Event     string
 	Writes    []Write
 	Versions  []VersionRow // oldest first
@@ -40,7 +39,7 @@ func (r Row) Version(name string) VersionRow {
 	return VersionRow{Name: name}
 }
 
-// A Trace is what happened since its Start. Spec is that of the end.
+// Trace lists the events after Start. Spec is the final spec.
 type Trace struct {
 	Spec  Spec
 	Start Row
@@ -49,7 +48,7 @@ type Trace struct {
 
 func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
 
-// Sizes is spec.replicas of a version as a watch sees it: every write, without repeats.
+// Sizes returns the successive values of a version's spec.replicas, without consecutive repeats.
 func (t Trace) Sizes(version string) []int {
 	out := []int{t.Start.Version(version).Replicas}
 	add := func(n int) {
@@ -68,7 +67,7 @@ func (t Trace) Sizes(version string) []int {
 	return out
 }
 
-// Writes are the writes to sizes of all versions in order.
+// Writes returns all ReplicaSet creations and size changes, in order.
 func (t Trace) Writes() []Write {
 	var out []Write
 	for _, r := range t.Rows {
@@ -81,12 +80,12 @@ func (t Trace) Writes() []Write {
 	return out
 }
 
-// LeastAvailable is the smallest number of available pods of all rows, start included.
+// MinAvailable returns the lowest number of available pods in any row, including Start.
 func (t Trace) LeastAvailable() int {
 	return slices.MinFunc(t.all(), func(a, b Row) int { return a.Available - b.Available }).Available
 }
 
-// MostTotal is the greatest sum of spec.replicas of all rows, start included.
+// MaxTotal returns the highest sum of spec.replicas in any row, including Start.
 func (t Trace) MostTotal() int {
 	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.Total - b.Total }).Total
 }
@@ -99,8 +98,8 @@ func (t Trace) Final() Row {
 	return t.Rows[len(t.Rows)-1]
 }
 
-// Complete says whether the wanted version has all its pods available and no other has
-// any. util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)
+// Complete reports whether the desired version is fully available and no other version has pods.
+// util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)
 func (t Trace) Complete() bool {
 	last := t.Final()
 	v := last.Version(t.Spec.Template)
@@ -112,7 +111,7 @@ func (t Trace) Complete() bool {
 	return v.Pods == n && pods == n && last.Available == n && last.Total == n
 }
 
-// String is one line for people: available/wanted of each version.
+// String formats the row as one line, with available/desired pods for each version.
 func (r Row) String() string {
 	var b strings.Builder
 	event := r.Event
@@ -131,7 +130,7 @@ func (r Row) String() string {
 	return b.String()
 }
 
-// String is a line a row.
+// String formats the trace with one line per row.
 func (t Trace) String() string {
 	var b strings.Builder
 	for _, r := range t.all() {

@@ -7,10 +7,11 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Rule names one place in the API server or the controller, whatever its line at a tag.
+// Rule identifies one piece of API server or controller logic, independent of its line number in a
+// release.
 type Rule string
 
-// The rules.
+// The modelled rules.
 const (
 	RuleNoBudget  Rule = "noBudget"
 	RuleMany      Rule = "moreThanOneBudget"
@@ -25,7 +26,8 @@ const (
 	RuleDisrupted Rule = "disrupted"
 	RuleAllowed   Rule = "allowed"
 	RuleObserved  Rule = "observed"
-	// RuleActive is the ReplicaSet controller's: a pod that is being deleted is none.
+	// RuleActive is the ReplicaSet controller's rule that terminating pods do not count as
+	// replicas.
 	RuleActive Rule = "active"
 )
 
@@ -35,7 +37,7 @@ const (
 	replicaSetGo = "pkg/controller/replicaset/replica_set.go"
 )
 
-// places have one line for each group.
+// ruleSources holds each rule's line number for every group.
 var places = map[Rule]sourceref.Place{
 	RuleNoBudget:  sourceref.PlaceOf(evictionGo, "", 231, 231, 231, 232),
 	RuleMany:      sourceref.PlaceOf(evictionGo, "", 223, 223, 223, 224),
@@ -56,8 +58,7 @@ var places = map[Rule]sourceref.Place{
 // AllRules lists the rules.
 func AllRules() []Rule { return slices.Sorted(maps.Keys(places)) }
 
-// Basis is where the rule is written, at the release of these rules that was read; empty
-// for an unknown rule.
+// Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
 	p, ok := places[rule]
 	if !ok {

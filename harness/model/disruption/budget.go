@@ -7,13 +7,14 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-// Policy is spec.unhealthyPodEvictionPolicy; it is about pods that run and are not ready.
+// Policy is spec.unhealthyPodEvictionPolicy, which applies to running pods that are not ready.
 type Policy string
 
 const (
-	// IfHealthyBudget evicts them while enough others are healthy. Unset means this too.
+	// IfHealthyBudget allows evicting unready pods while enough others are healthy. It is the
+	// default.
 	IfHealthyBudget Policy = "IfHealthyBudget"
-	// AlwaysAllow evicts them always.
+	// AlwaysAllow always allows evicting unready pods.
 	AlwaysAllow Policy = "AlwaysAllow"
 )
 
@@ -37,28 +38,27 @@ const (
 	Failed    Phase = "Failed"
 )
 
-// A Pod is what a budget and an eviction see of a pod that the budget selects.
+// Pod holds the pod fields that matter to a PDB and to an eviction.
 type Pod struct {
 	Name  string
 	Phase Phase
 	Ready bool
-	// Deleting has a deletionTimestamp.
+	// Deleting is true if the pod has a deletionTimestamp.
 	Deleting bool
-	// Controller is what the controller is called in Scales, empty for none. It is the
-	// Deployment of its ReplicaSet; the ReplicaSet itself if something else owns that,
-	// an Argo Rollout for instance. disruption.go:297, :322
+	// Controller is the key of the pod's controller in Scales, or empty. It names the Deployment,
+	// or the ReplicaSet if something else, such as an Argo Rollout, owns it. disruption.go:297,
+	// :322
 	Controller string
 }
 
 // Scales is spec.replicas by controller.
 type Scales map[string]int
 
-// expected is the number of pods there should be, and how many of them healthy.
+// expected returns the PDB's expectedPods and desiredHealthy.
 //
-// A whole minAvailable counts the pods that there are, whatever their state; the other
-// kinds count spec.replicas of the controllers of those pods, each once. So a pod without
-// a controller adds to what is healthy but not to what is expected, and the surge of a
-// Deployment adds to the allowance. Percentages go up, for both. disruption.go:815
+// An integer minAvailable counts the existing pods in any state. The other forms sum spec.replicas
+// of the pods' controllers. So a pod without a controller counts as healthy but not as expected,
+// and a Deployment's surge pods raise disruptionsAllowed. Percentages round up. disruption.go:815
 func (b Budget) expected(pods []Pod, scales Scales) (expected, desired int, err error) {
 	if b.MaxUnavailable == nil && b.MinAvailable == nil {
 		return 0, 0, nil
@@ -84,18 +84,18 @@ func (b Budget) expected(pods []Pod, scales Scales) (expected, desired int, err 
 	return expected, b.MinAvailable.Of(expected, true), nil
 }
 
-// A Status is what the controller writes and the API server decides by.
+// Status is the PDB status, which the controller writes and the API server uses to decide on
+// evictions.
 type Status struct {
 	CurrentHealthy     int
 	DesiredHealthy     int
 	ExpectedPods       int
 	DisruptionsAllowed int
-	// Disrupted is when evictions were granted of pods that the controller has not yet
-	// seen deleted.
+	// Disrupted holds the eviction time of each pod whose deletion the controller has not yet seen.
 	Disrupted map[string]time.Duration `json:",omitempty"`
-	// Unobserved is a budget that changed, or was made, since the controller looked.
+	// Unobserved is true if the PDB was created or changed since the controller's last sync.
 	Unobserved bool `json:",omitempty"`
-	// SyncFailed is why the controller could not count; nothing is allowed then.
+	// SyncFailed is the controller's sync error. While it is set, no disruption is allowed.
 	SyncFailed string `json:",omitempty"`
 }
 
@@ -103,10 +103,10 @@ type Status struct {
 // disruption.go:70
 const DeletionTimeout = 2 * time.Minute
 
-// Sync is one look of the controller at all pods of a budget. disruption.go:732
+// Sync computes the PDB's new status from its pods. disruption.go:732
 func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration) Status {
 	expected, desired, err := b.expected(pods, scales)
-	if err != nil { // failSafe: all else stays as it was. disruption.go:980
+	if err != nil { // failSafe keeps all other fields. disruption.go:980
 		before.DisruptionsAllowed, before.SyncFailed = 0, err.Error()
 		return before
 	}
@@ -119,7 +119,7 @@ func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration
 		if disrupted && now <= granted+DeletionTimeout {
 			after.Disrupted[pod.Name] = granted // disruption.go:941
 		}
-		// At the very end of the timeout it is in the map and healthy. disruption.go:928
+		// Exactly at the timeout, the pod counts as both disrupted and healthy. disruption.go:928
 		if pod.Ready && !(disrupted && now < granted+DeletionTimeout) {
 			after.CurrentHealthy++
 		}
@@ -130,13 +130,12 @@ func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration
 	return after
 }
 
-// Bounds is a time between two instants.
+// Bounds holds the earliest and latest time of an event.
 type Bounds struct{ Earliest, Latest time.Duration }
 
-// DeadlineBounds is when an allowance comes back that was taken for a pod which was then
-// not deleted. The API server writes the second in which it was granted, so it can be up
-// to one second early; slack is what the controller may take to look again.
-// eviction.go:489, disruption.go:762
+// DeadlineBounds returns when disruptionsAllowed recovers after a granted eviction that did not
+// delete its pod. The API server truncates the eviction time, so that can be a second early. slack
+// is the time allowed for the controller to sync again. eviction.go:489, disruption.go:762
 func DeadlineBounds(granted, slack time.Duration) Bounds {
 	return Bounds{granted + DeletionTimeout - time.Second, granted + DeletionTimeout + slack}
 }

@@ -1,13 +1,12 @@
-// Package disruption says what the Eviction API answers, given PodDisruptionBudgets, and
-// what the disruption controller writes into their status.
+// Package disruption models the Eviction API's responses and the PodDisruptionBudget (PDB) status
+// that the disruption controller writes.
 //
-// It is pure functions and a small simulator: no clock, no network, no Kubernetes types.
-// Lines are of kubernetes v1.37.2: disruption.go is pkg/controller/disruption/disruption.go,
-// eviction.go is pkg/registry/core/pod/storage/eviction.go.
+// It uses no clock, network or Kubernetes types. Line numbers refer to Kubernetes v1.37.2:
+// disruption.go is in pkg/controller/disruption, and eviction.go in pkg/registry/core/pod/storage.
 //
-//	trace := disruption.Play(rules, disruption.Drill{Replicas: 1, Budgets: budgets, Evictions: 3})
-//	trace.Codes() // 429 429 429
+//	script := disruption.EvictionScript{Replicas: 1, Budgets: budgets, Evictions: 3}
+//	disruption.Simulate(rules, script).Codes() // 429 429 429
 //
-// Not modelled: conflicts of writers (the API server retries 20 times, then 504), pods
-// whose controller cannot be found in other ways than by name, selectors.
+// Not modelled: write conflicts (the API server retries 20 times, then returns 504), controller
+// lookups other than by name, and selectors.
 package disruption

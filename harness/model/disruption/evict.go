@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// HTTP codes that an eviction is answered with.
+// HTTP status codes of an eviction response.
 const (
 	Created             = 201
 	Forbidden           = 403
@@ -18,7 +18,7 @@ const (
 // maxDisrupted is MaxDisruptedPodSize. eviction.go:55
 const maxDisrupted = 2000
 
-// A Guard is a budget that selects the pod, with its status.
+// MatchingPDB is a PDB that selects the pod, with its status.
 type Guard struct {
 	Budget Budget
 	Status Status
@@ -30,32 +30,30 @@ type Request struct {
 	Guards []Guard
 	Now    time.Duration
 	DryRun bool
-	// OtherUID is a precondition that the pod does not meet. The answer for a pod that
-	// budgets do not guard takes ten seconds then: conflicts are tried again.
-	// eviction.go:60, :167
+	// OtherUID adds a UID precondition that the pod does not meet. For a pod that is not subject to
+	// a PDB, the response then takes ten seconds because conflicts are retried. eviction.go:60,
+	// :167
 	OtherUID bool
 }
 
-// An Answer is what comes back, and what was done.
+// Response holds the API server's response to an eviction and its side effects.
 type Answer struct {
-	// Code is that of the Status object and of the response. More than one budget is a
-	// Status in place of an error in eviction.go:224, under which the handler would write
-	// 201, but FinishRequest makes an error of it.
+	// Code is the HTTP status code. For a pod with several PDBs, eviction.go:224 returns a Status
+	// instead of an error. The handler would send 201, but FinishRequest converts it to an error.
 	// apiserver v0.37.2, pkg/endpoints/handlers/finisher/finisher.go:61
 	Code int
-	// Deleted says that the pod is now being deleted.
+	// Deleted is true if the pod is now being deleted.
 	Deleted bool
-	// Charged says that the budget's allowance went down by one.
+	// Charged is true if the PDB's disruptionsAllowed was decremented.
 	Charged bool
-	// RetryAfter is the header, in seconds. A refusal by a spent budget has none.
+	// RetryAfter is the Retry-After header, in seconds. A rejection by an exhausted PDB has none.
 	RetryAfter int
 	Message    string
 	// Cause is details.causes[0].message, if there is one.
 	Cause string
 }
 
-// Evict answers a request, and returns the status of the budget as it is then.
-// eviction.go:130
+// Evict returns the response to an eviction request and the PDB's resulting status. eviction.go:130
 func (r Rules) Evict(q Request) (Answer, Status) {
 	var status Status
 	if len(q.Guards) == 1 {
@@ -74,8 +72,8 @@ func (r Rules) Evict(q Request) (Answer, Status) {
 	}
 	budget := q.Guards[0].Budget
 	if !q.Pod.Ready && budget.lets(status) {
-		// A pod that changed meanwhile could be ready: that is for the client to retry,
-		// and another UID cannot be told from it. eviction.go:304
+		// A pod that changed meanwhile could be ready, so the client must retry. A UID mismatch
+		// produces the same conflict. eviction.go:304
 		return q.remove(stillProcessed(budget), TooManyRequests), status
 	}
 	if refused, ok := r.refuse(budget, status); ok {
@@ -93,20 +91,20 @@ func (r Rules) Evict(q Request) (Answer, Status) {
 	return answer, status
 }
 
-// guarded says whether budgets matter at all: not for a pod that has not started, has
-// ended, or is being deleted. eviction.go:392
+// subjectToPDB reports whether PDBs apply. They do not apply to pending, finished or terminating
+// pods. eviction.go:392
 func (p Pod) guarded() bool {
 	return p.Phase != Pending && p.Phase != Succeeded && p.Phase != Failed && !p.Deleting
 }
 
-// lets says whether a pod that is not ready may go free of charge. With nothing desired
-// it may not, and then needs an allowance that only healthy pods give. eviction.go:241
+// allowsUnhealthyEviction reports whether an unready pod may be evicted without using
+// disruptionsAllowed. Under IfHealthyBudget it may not if desiredHealthy is 0. eviction.go:241
 func (b Budget) lets(s Status) bool {
 	return b.Policy == AlwaysAllow || s.CurrentHealthy >= s.DesiredHealthy && s.DesiredHealthy > 0
 }
 
-// remove deletes the pod. A failed precondition comes only now, after the charge, and the
-// allowance is lost until DeletionTimeout. eviction.go:302
+// remove deletes the pod. Preconditions are checked after disruptionsAllowed is decremented, so a
+// failure uses up one disruption until DeletionTimeout. eviction.go:302
 func (q Request) remove(a Answer, onConflict int) Answer {
 	if q.OtherUID {
 		a.Code = onConflict
@@ -120,7 +118,7 @@ func (q Request) remove(a Answer, onConflict int) Answer {
 
 const violates = "Cannot evict pod as it would violate the pod's disruption budget."
 
-// stillProcessed is createTooManyRequestsError. eviction.go:414
+// stillProcessed models createTooManyRequestsError. eviction.go:414
 func stillProcessed(b Budget) Answer {
 	return Answer{
 		Code: TooManyRequests, RetryAfter: 10, Message: violates,
@@ -128,7 +126,7 @@ func stillProcessed(b Budget) Answer {
 	}
 }
 
-// refuse is the first half of checkAndDecrement. eviction.go:425
+// refuse returns the rejection, if any, from the checks in checkAndDecrement. eviction.go:425
 func (r Rules) refuse(b Budget, s Status) (Answer, bool) {
 	switch {
 	case s.Unobserved:
@@ -152,7 +150,7 @@ func (r Rules) forbid(b Budget, message, cause string) Answer {
 	return a
 }
 
-// cause says why nothing is allowed. eviction.go:450
+// cause returns the message that explains why no disruption is allowed. eviction.go:450
 func (r Rules) cause(b Budget, s Status) string {
 	switch {
 	case r.TellsReason && s.SyncFailed != "":

@@ -7,35 +7,34 @@ import (
 	"strings"
 )
 
-// Replacement is when the pod that takes the place of an evicted one becomes ready.
+// Replacement specifies when the replacement of an evicted pod becomes ready.
 type Replacement string
 
 const (
-	// Never: it runs and never becomes ready.
+	// Never means that the replacement runs but never becomes ready.
 	Never Replacement = "never"
-	// AfterEach: before the next eviction is asked for.
+	// AfterEach makes the replacement ready before the next eviction.
 	AfterEach Replacement = "after-each"
-	// AfterRefusal: when an eviction has been refused for want of it.
+	// AfterRefusal makes the replacement ready once an eviction has been rejected.
 	AfterRefusal Replacement = "after-refusal"
 )
 
-// A Drill is evictions, one after the other, of the pods of a Deployment as it was; a
-// refused one is asked for again. The controller has seen all that happened before each.
+// EvictionScript describes sequential evictions of a Deployment's original pods. Rejected evictions
+// are retried, and the controller syncs before each one.
 type Drill struct {
 	Replicas int
-	// Unready are that many of the pods, the first, running and not ready at the start.
+	// Unready is how many pods, starting with the first, are initially running but not ready.
 	Unready int
-	// Surge is ready pods above Replicas, as in the middle of a rolling update.
+	// Surge is the number of ready pods above Replicas, as during a rolling update.
 	Surge   int
 	Budgets []Budget
-	// Evictions is how many are asked for. 0 is a drain of the node that holds all pods
-	// of the start: until they are gone, or until nothing more can change.
+	// Evictions is the number of requests. 0 drains all original pods, until they are gone or the
+	// drain is blocked for good.
 	Evictions int
-	// Rounds, if not 0, makes the drain one like kubectl's: each round asks for every pod
-	// that is still there, but no more for one whose answer was an error, and new pods
-	// become ready between the rounds. It ends after that many rounds without success.
-	// kubectl asks for all pods at once and has no such end but its --timeout.
-	// k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
+	// Rounds, if not 0, drains like kubectl. Each round evicts every remaining pod, except those
+	// that returned an error, and new pods become ready between rounds. The drain ends after this
+	// many rounds without success. The real kubectl evicts concurrently and stops only at
+	// --timeout. k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
 	Rounds      int
 	Replacement Replacement
 }
@@ -44,38 +43,38 @@ type Drill struct {
 type Row struct {
 	Pod    string
 	Answer Answer
-	// Status is that of the first budget after the controller has looked again.
+	// Status is the first PDB's status after the controller's next sync.
 	Status Status
-	// Ready is how many pods were ready and not being deleted right after the answer.
+	// Ready is the number of ready, non-terminating pods right after the response.
 	Ready int
-	// Round is 1 in the first round of a drain in rounds.
+	// Round is the drain round, starting at 1, if EvictionScript.Rounds is set.
 	Round int
 }
 
-// A Look is what can be read at an instant: from the budget, and from the pods.
+// Snapshot holds the PDB status and the pod counts at one instant.
 type Look struct {
 	Status Status
-	// Ready and Live pods; none of them is being deleted.
+	// Ready counts ready pods and Live all pods. Both exclude terminating pods.
 	Ready, Live int
 }
 
-// A Trace is the answers of a Drill.
+// Trace holds the results of an EvictionScript.
 type Trace struct {
 	Start Status
-	// ReadyAtStart is as Row.Ready.
+	// ReadyAtStart is the initial number of ready pods.
 	ReadyAtStart int
 	Rows         []Row
-	// Looks are all instants: the start, and for each answer, as far as something changed,
-	// the charge of the API server, the controller's next look with a new pod that is not
-	// ready, and its look at that pod when it is. Several become ready one by one.
+	// Snapshots holds the initial state and the state after each change: the API server's
+	// decrement, the sync that sees the unready replacement, and the sync that sees it ready.
+	// Replacements become ready one by one.
 	Looks []Look
-	// Forever says that the last refusal would be repeated for ever.
+	// BlockedForever is true if the last rejection would repeat forever.
 	Forever bool
 }
 
 const controller = "deployment"
 
-// player is a Drill under way. One pod at a time is being replaced.
+// simulator holds the state of a running EvictionScript.
 type player struct {
 	rules    Rules
 	drill    Drill
@@ -86,7 +85,7 @@ type player struct {
 	replaced int
 }
 
-// Play plays the drill.
+// Simulate runs the evictions of a script and returns their results.
 func Play(rules Rules, d Drill) Trace {
 	p := &player{rules: rules, drill: d}
 	for i := range d.Replicas + d.Surge {
@@ -141,7 +140,7 @@ func (p *player) look() {
 	p.trace.Looks = append(p.trace.Looks, now)
 }
 
-// rounds is a drain as kubectl does it.
+// rounds drains the pods as kubectl does.
 func (p *player) rounds() {
 	for round, idle := 1, 0; len(p.targets) > 0 && idle < p.drill.Rounds; round++ {
 		idle++
@@ -177,7 +176,7 @@ func (p *player) evict() {
 	p.trace.Rows = append(p.trace.Rows, row)
 }
 
-// ask asks for the eviction of a pod and makes a new one in its place.
+// requestEviction evicts a pod and, on success, creates its replacement.
 func (p *player) ask(name string) Row {
 	target := slices.IndexFunc(p.pods, func(pod Pod) bool { return pod.Name == name })
 	answer, status := p.rules.Evict(Request{Pod: p.pods[target], Guards: p.guards})
@@ -195,12 +194,12 @@ func (p *player) ask(name string) Row {
 	return Row{Pod: name, Answer: answer, Ready: p.ready()}
 }
 
-// drop takes a pod off those to be asked for.
+// drop removes a pod from the eviction targets.
 func (p *player) drop(name string) {
 	p.targets = slices.DeleteFunc(p.targets, func(target string) bool { return target == name })
 }
 
-// replace fills up to the wanted number; a surge is not made again.
+// replace creates pods up to the desired replicas. Surge pods are not replaced.
 func (p *player) replace() {
 	for len(p.pods) < p.drill.Replicas {
 		p.pods = append(p.pods, Pod{Name: fmt.Sprintf("new-%d", p.replaced), Phase: Running, Controller: controller})
@@ -222,7 +221,7 @@ func (p *player) getReady() bool {
 	return changed
 }
 
-// Codes are the answers in order.
+// Codes returns the HTTP status codes in order.
 func (t Trace) Codes() []int {
 	var out []int
 	for _, r := range t.Rows {
@@ -240,7 +239,7 @@ func (t Trace) Allowed() []int {
 	return out
 }
 
-// Seen are the values that a number took, in order.
+// Sequence maps each snapshot to a value and drops consecutive repeats.
 func (t Trace) Seen(number func(Look) int) []int {
 	var out []int
 	for _, look := range t.Looks {
@@ -249,7 +248,7 @@ func (t Trace) Seen(number func(Look) int) []int {
 	return slices.Compact(out)
 }
 
-// LeastReady is the fewest pods that were ready at a time; 0 is a gap.
+// MinReady returns the lowest number of ready pods. 0 means an outage.
 func (t Trace) LeastReady() int {
 	least := t.ReadyAtStart
 	for _, r := range t.Rows {
@@ -258,7 +257,7 @@ func (t Trace) LeastReady() int {
 	return least
 }
 
-// String is a line an eviction.
+// String formats the trace with one line per eviction.
 func (t Trace) String() string {
 	var b strings.Builder
 	for _, r := range t.Rows {

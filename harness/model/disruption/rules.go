@@ -2,33 +2,32 @@ package disruption
 
 import "reckon.dev/reckon/harness/model/k8sversion"
 
-// Rules is plain data: one field for each behaviour that differs between versions. What is
-// answered, and when, is the same in all releases that were read; only texts differ.
+// Rules has one field for each behaviour that differs between versions. The reviewed releases
+// differ only in their messages.
 type Rules struct {
-	// group is the place in groups, which the lines of a basis depend on.
+	// group is the index into groups, which selects the source line numbers.
 	group int
-	// TellsReason says in the cause of a refusal why nothing is allowed while enough pods
-	// are healthy. Before, it said "needs 2 healthy pods and has 3 currently".
-	// eviction.go:450; :437 (v1.34.2)
+	// ReportsReason explains why an eviction is rejected although enough pods are healthy. Older
+	// releases report "needs 2 healthy pods and has 3 currently". eviction.go:450; :437 (v1.34.2)
 	TellsReason bool
-	// CauseOnForbidden adds a cause to the two 403 answers. eviction.go:432; :430 (v1.36.0)
+	// CauseOnForbidden adds a cause to the two 403 responses. eviction.go:432; :430 (v1.36.0)
 	CauseOnForbidden bool
 }
 
-// groups are ranges of releases, oldest first, begins the first releases of those after the
-// oldest, and tags the releases at which their lines were read.
+// groups names the release ranges, oldest first. groupStarts holds the first release of every group
+// but the oldest, and tags the releases that the line numbers refer to.
 var (
 	groups = []string{"1.29-1.33", "1.34", "1.35-1.36", "1.37"}
 	begins = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
 	tags   = []string{"v1.33.4", "v1.34.2", "v1.36.0", "v1.37.2"}
 )
 
-// RulesFor returns the rules of a release such as "v1.37.2"; what nobody read, or is not a
-// release, gets the nearest with known false.
+// RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
+// non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
 	group, known := k8sversion.Find(version, begins...)
 	return Rules{group: group, TellsReason: group >= 2, CauseOnForbidden: group >= 3}, known
 }
 
-// Group names the releases that the rules speak for.
+// Group returns the range of releases that the rules describe.
 func (r Rules) Group() string { return groups[r.group] }

@@ -8,26 +8,26 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Rule names one place in the controller, whatever its line at a tag.
+// Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The rules.
+// The modelled rules.
 const (
-	RuleBase       Rule = "base"       // the size in spec, not that in status, is where a sync starts
+	RuleBase       Rule = "base"       // a sync starts from spec.replicas, not status.replicas
 	RuleActive     Rule = "active"     // a size could be computed from the metric
 	RuleIgnored    Rule = "ignored"    // pods that are being deleted do not count
-	RuleReady      Rule = "ready"      // for memory a pod counts whether or not it is ready
+	RuleReady      Rule = "ready"      // for memory, unready pods count too
 	RuleTolerance  Rule = "tolerance"  // a ratio near 1 changes nothing
-	RuleMultiple   Rule = "multiple"   // else the size is a multiple of the pods that exist
-	RuleMissing    Rule = "missing"    // pods without a reading are taken to be at the target
-	RuleDirection  Rule = "direction"  // with assumed readings, the direction must not change
-	RuleStabilized Rule = "stabilized" // the highest proposal of five minutes
+	RuleMultiple   Rule = "multiple"   // otherwise the ratio is multiplied by the existing pods
+	RuleMissing    Rule = "missing"    // pods without metrics are assumed to be at the target
+	RuleDirection  Rule = "direction"  // assumed metrics must not reverse the direction
+	RuleStabilized Rule = "stabilized" // the highest recommendation of the last five minutes wins
 	RuleBounds     Rule = "bounds"     // maxReplicas, and not more than twice the size
 	RuleStatus     Rule = "status"     // the status is written when it differs
-	RulePeriod     Rule = "period"     // each sync asks for the next one, a period later
-	RuleStatusSize Rule = "statusSize" // an average of something external starts from the size in status
-	RuleExternal   Rule = "external"   // outside the tolerance it is what the whole needs, whatever pods there are
-	RuleHighest    Rule = "highest"    // of several metrics the one that wants the most
+	RulePeriod     Rule = "period"     // each sync schedules the next, one period later
+	RuleStatusSize Rule = "statusSize" // an external AverageValue metric starts from status.replicas
+	RuleExternal   Rule = "external"   // outside the tolerance, the size is total / target
+	RuleHighest    Rule = "highest"    // with several metrics, the highest recommendation wins
 )
 
 const (
@@ -35,14 +35,14 @@ const (
 	horizontalGo = "pkg/controller/podautoscaler/horizontal.go"
 )
 
-// tags are the releases at which lines were read, and begins the first releases of those after
-// the oldest.
+// tags holds the releases that the line numbers refer to. groupStarts holds the first release of
+// every group but the oldest.
 var (
 	tags   = []string{"v1.32.3", "v1.33.4", "v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2"}
 	begins = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
 )
 
-// places have one line for each tag.
+// ruleSources holds each rule's line number for every tag.
 var places = map[Rule]sourceref.Place{
 	RuleBase:       sourceref.PlaceOf(horizontalGo, "", 307, 310, 311, 321, 321, 386),
 	RuleActive:     sourceref.PlaceOf(horizontalGo, "", 344, 347, 348, 358, 358, 423),
@@ -64,20 +64,20 @@ var places = map[Rule]sourceref.Place{
 // AllRules lists the rules.
 func AllRules() []Rule { return slices.Sorted(maps.Keys(places)) }
 
-// Rules are those of one release.
+// Rules selects the HPA behaviour of one release.
 type Rules struct{ at int }
 
-// RulesFor returns the rules of a release such as "v1.37.2". What nobody read, or is not a
-// release, gets the nearest with known false.
+// RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
+// non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
 	at, known := k8sversion.Find(version, begins...)
 	return Rules{at}, known
 }
 
-// Tag is the release at which the rules were read.
+// Tag returns the release that the rules' line numbers refer to.
 func (r Rules) Tag() string { return tags[r.at] }
 
-// Basis is where a rule is written; empty for an unknown rule.
+// Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
 	p, ok := places[rule]
 	if !ok {

@@ -9,25 +9,25 @@ import (
 // (pkg/controller/podautoscaler/config/v1alpha1/defaults.go:53, v1.37.2).
 const tolerance = 0.1
 
-// Pods are the pods that the target's selector matches, all with the same usage.
-// Those that are being deleted, or have failed, are none
-// (replica_calculator.go:427, v1.37.2).
+// Pods counts the pods that the target's selector matches. All have the same usage. Terminating and
+// failed pods are excluded (replica_calculator.go:427, v1.37.2).
 type Pods struct {
-	// Measured run and have a reading, ready or not: readiness counts for cpu only.
+	// Measured counts running pods with metrics, ready or not. Readiness matters only for CPU.
 	Measured int
-	// Missing run and have no reading yet.
+	// Missing counts running pods that have no metrics yet.
 	Missing int
-	// Pending do not run yet.
+	// Pending counts pods that are not running yet.
 	Pending int
 }
 
-// ErrNoReading is returned when no pod has a reading: the sync fails and changes nothing.
+// ErrNoMetrics is returned when no pod has metrics. The sync then fails and changes nothing.
 var ErrNoReading = errors.New("no pod has a reading")
 
-// Usage is what each measured pod uses, and what it is to use.
+// Usage holds the usage of each measured pod and the target usage.
 type Usage struct{ Each, Target int64 }
 
-// Calculate proposes a size (calcPlainMetricReplicas, replica_calculator.go:193, v1.37.2).
+// Calculate returns the recommended replica count (calcPlainMetricReplicas,
+// replica_calculator.go:193, v1.37.2).
 func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
 	if pods.Measured == 0 {
 		return 0, ErrNoReading
@@ -38,7 +38,7 @@ func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
 		if r.within(ratio) {
 			return current, nil
 		}
-		return ceil(ratio, pods.Measured), nil // the pods of a surge, too, and in either direction
+		return ceil(ratio, pods.Measured), nil // includes surge pods, and does not check the direction
 	}
 	counted, atTarget := pods.Measured, 0
 	if ratio != 1 { // nothing is assumed about missing pods when all others are at the target
@@ -53,7 +53,8 @@ func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
 	return r.again(current, ratio, usage.ratio(pods.Measured, counted, atTarget), counted), nil
 }
 
-// again is what becomes of a proposal for which readings had to be assumed.
+// adjustForMissingMetrics returns the recommendation after values were assumed for pods without
+// metrics. It keeps the current size if the direction would reverse.
 func (r Rules) again(current int, before, now float64, counted int) int {
 	if r.within(now) || before < 1 && now > 1 || before > 1 && now < 1 {
 		return current
@@ -65,18 +66,18 @@ func (r Rules) again(current int, before, now float64, counted int) int {
 	return proposed
 }
 
-// ratio is the usage of all counted pods to the target: of the measured ones, of
-// those that are taken to be at the target, and of the others, which use nothing
-// (GetMetricUsageRatio, metrics/utilization.go:57, v1.37.2).
+// ratio returns the average usage of the counted pods divided by the target. Pods that are neither
+// measured nor assumed at the target count as idle (GetMetricUsageRatio, metrics/utilization.go:57,
+// v1.37.2).
 func (u Usage) ratio(measured, counted, atTarget int) float64 {
 	total := u.Each*int64(measured) + u.Target*int64(atTarget)
 	return float64(total/int64(counted)) / float64(u.Target)
 }
 
-// within says whether a ratio is near enough to 1 for nothing to change.
-// Variables, for the sums must be rounded as they are at run time in the original:
-// the constant 1.0 + 0.1 is another number. Before 1.33 the distance from 1 was compared,
-// and that of 1.1 is rounded to more than 0.1 (replica_calculator.go:203, v1.32.3).
+// withinTolerance reports whether a ratio is close enough to 1 to keep the size. It uses variables
+// to get upstream's run-time rounding; the constant 1.0 + 0.1 is a different number. Releases
+// before 1.33 compare the distance from 1, which for 1.1 rounds to more than 0.1
+// (replica_calculator.go:203, v1.32.3).
 func (r Rules) within(ratio float64) bool {
 	one, t := 1.0, tolerance
 	if r.at == 0 {
@@ -87,13 +88,13 @@ func (r Rules) within(ratio float64) bool {
 
 func ceil(ratio float64, pods int) int { return int(math.Ceil(ratio * float64(pods))) }
 
-// External is something that all pods carry together, such as requests a second, and
-// what each of them is to carry: an external metric with a target of AverageValue.
+// ExternalMetric is an external metric with an AverageValue target, such as requests per second.
+// Total is the load on all pods, and Target the desired load per pod.
 type External struct{ Total, Target int64 }
 
-// CalculateExternal proposes a size (GetExternalPerPodMetricReplicas,
-// replica_calculator.go:382, v1.37.2). Inside the tolerance that is the number of
-// replicas in the target's status, not in its spec.
+// CalculateExternal returns the recommended replica count for an external metric
+// (GetExternalPerPodMetricReplicas, replica_calculator.go:382, v1.37.2). Within the tolerance it
+// returns the target's status.replicas, not spec.replicas.
 func (r Rules) CalculateExternal(load External, replicas int) int {
 	if r.within(float64(load.Total) / (float64(load.Target) * float64(replicas))) {
 		return replicas

@@ -2,10 +2,10 @@ package hpa
 
 import "slices"
 
-// Nexts are all sizes other than the present one that one sync can choose, whatever
-// part of at most so many pods runs and has a reading when it looks.
+// NextSizes returns every new size that one sync can choose, for any mix of measured, unmeasured
+// and pending pods up to maxPods.
 func (a Autoscaler) Nexts(most int) []int {
-	if a.Current >= a.Bounds.Max { // and it never falls
+	if a.Current >= a.Bounds.Max { // the size never decreases
 		return nil
 	}
 	var out []int
@@ -22,9 +22,8 @@ func (a Autoscaler) Nexts(most int) []int {
 	return out
 }
 
-// syncs are the outcomes of one sync that finds these pods, any part of those that
-// run being without a reading yet. Below the target one that is missing keeps the
-// size as it is, so that only the sync that finds all readings is of interest.
+// syncs returns the outcome of one sync for each possible number of running pods without metrics.
+// Below the target, a missing metric keeps the size, so only the fully measured case matters.
 func (a Autoscaler) syncs(running, pending int) []Autoscaler {
 	parts := running
 	if a.Usage.Each <= a.Usage.Target {
@@ -37,8 +36,8 @@ func (a Autoscaler) syncs(running, pending int) []Autoscaler {
 	return out
 }
 
-// Reaches says whether one sync that finds these pods can choose a size, and what
-// the autoscaler then is: of several, the one that remembers the most.
+// Reaches reports whether one sync with these pods can choose size, and returns the resulting
+// state. Of several such states, it returns the one with the highest remembered recommendation.
 func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok bool) {
 	for _, next := range a.syncs(running, pending) {
 		if next.Current == size && (!ok || next.highest > reached.highest) {
@@ -48,25 +47,25 @@ func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok 
 	return reached, ok
 }
 
-// Most says how many pods a target of that size can have while it is updated.
+// MaxPodsFunc returns how many pods a target with the given replicas can have during an update.
 type Most func(replicas int) int
 
-// An Envelope is what can become of the size while an update is under way.
+// Envelope describes the sizes that the HPA can choose during an update.
 type Envelope struct {
-	// Sizes are those that can be reached, lowest first; only the first is certain.
+	// Sizes lists the reachable sizes in ascending order. Only the first is certain.
 	Sizes []int
-	// Unique: from each size there is one next size at most, so their order is known.
+	// Unique is true if each size has at most one successor, so that the order is known.
 	Unique bool
 }
 
-// Constant says whether the size cannot change.
+// IsConstant reports whether the size cannot change.
 func (e Envelope) Constant() bool { return len(e.Sizes) == 1 }
 
-// Greatest is the greatest size that can be reached.
+// MaxSize returns the largest reachable size.
 func (e Envelope) Greatest() int { return e.Sizes[len(e.Sizes)-1] }
 
-// Explore follows all syncs that an update can be seen by. Sizes only grow, for the
-// highest proposal is remembered for longer than any drill takes.
+// Explore returns all sizes that syncs during an update can reach. Sizes only grow, because the
+// stabilization window is longer than any drill.
 func (a Autoscaler) Explore(most Most) Envelope {
 	out := Envelope{Sizes: []int{a.Current}, Unique: true}
 	for i := 0; i < len(out.Sizes); i++ {
@@ -82,14 +81,14 @@ func (a Autoscaler) Explore(most Most) Envelope {
 	return out
 }
 
-// At is the autoscaler after it has come to a size.
+// WithSize returns the autoscaler's state after it has scaled to size.
 func (a Autoscaler) At(size int) Autoscaler {
 	a.Current, a.highest = size, max(a.highest, size)
 	return a
 }
 
-// Climb is the size after so many syncs of an update whose new pods all run and
-// are not ready yet: each time, the whole surge is there.
+// SizeAfterSurges returns the size after the given number of syncs, if each sync sees the full
+// surge running but not yet ready.
 func (a Autoscaler) Climb(most Most, syncs int) int {
 	for range syncs {
 		a = a.Sync(Pods{Measured: most(a.Current)})

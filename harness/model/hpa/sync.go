@@ -2,47 +2,48 @@ package hpa
 
 import "time"
 
-// Times of the controller that are no parameters of a drill.
+// Controller timings that a drill cannot change.
 const (
-	// Stabilization is how long a higher proposal is remembered before a lower one
-	// counts (config/v1alpha1/defaults.go:44, v1.37.2).
+	// StabilizationWindow is how long a higher recommendation overrides lower ones
+	// (config/v1alpha1/defaults.go:44, v1.37.2).
 	Stabilization = 5 * time.Minute
 )
 
 // Bounds are minReplicas and maxReplicas.
 type Bounds struct{ Min, Max int }
 
-// Autoscaler is the controller's memory of one target, for less than Stabilization.
+// Autoscaler is the controller's state for one target. It is valid for less than
+// StabilizationWindow.
 type Autoscaler struct {
 	rules   Rules
 	Bounds  Bounds
 	Usage   Usage
 	Current int
-	// highest is the highest proposal so far. The size at the first sync is one
+	// highest is the highest recommendation so far, including the size at the first sync
 	// (recordInitialRecommendation, horizontal.go:802, v1.37.2).
 	highest int
 }
 
-// New is the memory at the first sync.
+// NewAutoscaler returns the controller's state at its first sync.
 func (r Rules) New(bounds Bounds, usage Usage, current int) Autoscaler {
 	return Autoscaler{rules: r, Bounds: bounds, Usage: usage, Current: current, highest: current}
 }
 
-// Sync is one pass with these pods. A pass without a reading changes nothing.
+// Sync returns the state after one sync with these pods. A sync without metrics changes nothing.
 func (a Autoscaler) Sync(pods Pods) Autoscaler {
 	proposed, err := a.rules.Calculate(a.Current, a.Usage, pods)
 	return a.adopt(proposed, err)
 }
 
-// SyncExternal is one pass of an autoscaler of something external. Its target reports
-// so many replicas in the status of its scale.
+// SyncExternal returns the state after one sync with an external metric. replicas is
+// status.replicas of the target's scale subresource.
 func (a Autoscaler) SyncExternal(load External, replicas int) Autoscaler {
 	return a.adopt(a.rules.CalculateExternal(load, replicas), nil)
 }
 
-// adopt is what a pass makes of a proposal, and of an error.
+// adopt applies the bounds and the stabilization window to a recommendation.
 func (a Autoscaler) adopt(proposed int, err error) Autoscaler {
-	if a.Current > a.Bounds.Max || a.Current < a.Bounds.Min { // no metric is asked for
+	if a.Current > a.Bounds.Max || a.Current < a.Bounds.Min { // upstream queries no metrics in this case
 		a.Current = max(a.Bounds.Min, min(a.Current, a.Bounds.Max))
 		return a
 	}
@@ -60,8 +61,8 @@ func (a Autoscaler) clamp(size int) int {
 	return max(a.Bounds.Min, min(size, a.Bounds.Max, max(2*a.Current, 4)))
 }
 
-// Settle are the sizes that the target takes while no update is under way, each
-// pod measured before the next sync, from the first one to where it stays.
+// Settle syncs until the size is stable, with no update in progress and all pods measured. It
+// returns every size, starting with the current one.
 func (a Autoscaler) Settle() (sizes []int, settled Autoscaler) {
 	sizes = []int{a.Current}
 	for {

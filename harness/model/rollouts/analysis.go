@@ -1,28 +1,28 @@
 package rollouts
 
-// A Run is the AnalysisRun that an update waits for: that of a step, or the one before a
-// blue-green promotion. It goes on until somebody says how it ends.
+// AnalysisPhase is the phase of the AnalysisRun that an update waits for: a step analysis or a
+// blue-green pre-promotion analysis. The analysis runs until a move sets its result.
 type Run string
 
-// The phases of a Run; "" is none.
+// The analysis phases. The empty string means that there is no AnalysisRun.
 const (
 	Running Run = "running"
 	Passed  Run = "passed"
 	Failed  Run = "failed"
 )
 
-// Analysing says whether the controller waits for an analysis.
+// Analysing reports whether the controller is waiting for an AnalysisRun.
 func (m *Machine) Analysing() bool { return m.world.Run == Running }
 
-// end ends the analysis that runs, if one does. One that the controller ends before it has
-// failed counts as successful (analysis/analysis.go, assessRunStatus, v1.8.3).
+// endAnalysis sets the result of the running analysis, if any. An analysis that the controller
+// terminates before it fails counts as successful (analysis/analysis.go, assessRunStatus, v1.8.3).
 func (m *Machine) end(as Run) {
 	if m.Analysing() {
 		m.world.Run = as
 	}
 }
 
-// skipsAnalysis is the head of reconcileAnalysisRuns. rollout/analysis.go:78 (v1.8.2)
+// skipsAnalysis models the early return of reconcileAnalysisRuns. rollout/analysis.go:78 (v1.8.2)
 func (p *pass) skipsAnalysis(v View) bool {
 	if v.Aborted || v.Status.PromoteFull || v.Stable == nil || v.New == nil {
 		return true
@@ -33,7 +33,7 @@ func (p *pass) skipsAnalysis(v View) bool {
 	return v.New.Deadline != nil || p.rules.WindowSkipsAnalysis && p.inWindow()
 }
 
-// analyseStep is reconcileStepBasedAnalysisRun. rollout/analysis.go:374 (v1.8.2)
+// analyseStep models reconcileStepBasedAnalysisRun. rollout/analysis.go:374 (v1.8.2)
 func (p *pass) analyseStep() {
 	steps, i := p.m.spec.Steps, p.start.Status.Index
 	switch w := &p.m.world; {
@@ -46,7 +46,7 @@ func (p *pass) analyseStep() {
 	}
 }
 
-// analysePreview is reconcilePrePromotionAnalysisRun. rollout/analysis.go:232 (v1.8.2)
+// analysePreview models reconcilePrePromotionAnalysisRun. rollout/analysis.go:232 (v1.8.2)
 func (p *pass) analysePreview() {
 	v, w := p.view(), &p.m.world
 	if p.skipsAnalysis(v) {
@@ -69,5 +69,6 @@ func (p *pass) analysePreview() {
 	p.failed = w.Run == Failed
 }
 
-// analysed is completedPrePromotionAnalysis. rollout/pause.go:130 (v1.8.2)
+// analysed reports whether the pre-promotion analysis has passed or is not configured
+// (completedPrePromotionAnalysis). rollout/pause.go:130 (v1.8.2)
 func (p *pass) analysed() bool { return !p.m.spec.BlueGreen.Analysis || p.start.Run == Passed }

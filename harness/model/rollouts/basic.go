@@ -2,12 +2,12 @@ package rollouts
 
 import "math"
 
-// basic says that there is no traffic routing: pods are the only weights.
+// basic reports whether the canary has no traffic routing, so that pod counts set the weights.
 func (s Spec) basic() bool { return s.Routing == RoutingNone }
 
-// fences are maxSurge and maxUnavailable in pods: 25 % by default, rounded up and down,
-// and one pod unavailable if both come to nothing.
-// utils/replicaset/replicaset.go:407 (v1.8.2)
+// surgeAndUnavailable returns maxSurge (rounded up) and maxUnavailable (rounded down) in pods. Both
+// default to 25 %. If both are 0, one pod may be unavailable. utils/replicaset/replicaset.go:407
+// (v1.8.2)
 func (s Spec) fences() (surge, unavailable int) {
 	surge, unavailable = (s.Replicas+3)/4, s.Replicas/4
 	if s.MaxSurge != nil {
@@ -22,9 +22,9 @@ func (s Spec) fences() (surge, unavailable int) {
 	return surge, min(unavailable, s.Replicas)
 }
 
-// BasicCounts returns the sizes that the canary and the stable ReplicaSet get in this
-// pass without traffic routing: a way, inside maxSurge and maxUnavailable, towards those
-// that come closest to the weight. utils/replicaset/canary.go:94 (v1.8.2)
+// BasicCounts returns the canary and stable ReplicaSet sizes for one reconcile without traffic
+// routing. The sizes move towards the closest match for the weight, within maxSurge and
+// maxUnavailable. utils/replicaset/canary.go:94 (v1.8.2)
 func (r Rules) BasicCounts(v View) (canary, stable int) {
 	b := basicCounts{v: v}
 	b.surge, b.unavailable = v.Spec.fences()
@@ -35,7 +35,7 @@ func (r Rules) BasicCounts(v View) (canary, stable int) {
 	}
 	b.scaleUp()
 	if sizeOf(v.Others...) > 0 {
-		return b.canary, b.stable // older versions go first
+		return b.canary, b.stable // older ReplicaSets scale down first
 	}
 	b.scaleDown()
 	return b.canary, b.stable
@@ -52,7 +52,7 @@ func (b *basicCounts) hasStable() bool {
 	return b.v.Stable != nil && (b.v.New == nil || b.v.New.Version != b.v.Stable.Version)
 }
 
-// scaleUp gives the stable what may be added first, then the canary.
+// scaleUp gives the surge capacity to the stable ReplicaSet first, then to the canary.
 func (b *basicCounts) scaleUp() {
 	spare := b.v.Spec.Replicas + b.surge - sizeOf(b.v.Others...)
 	if b.v.New != nil {
@@ -72,8 +72,8 @@ func (b *basicCounts) scaleUp() {
 	}
 }
 
-// scaleDown takes from the version that shrinks what availability allows. Pods of the one
-// that grows count only if they are available.
+// scaleDown shrinks one ReplicaSet as far as maxUnavailable allows. Pods of the growing ReplicaSet
+// count only if they are available.
 func (b *basicCounts) scaleDown() {
 	least := b.v.Spec.Replicas - b.unavailable
 	growing := b.v.New == nil || b.wantCanary >= b.v.New.Size
@@ -90,7 +90,7 @@ func (b *basicCounts) scaleDown() {
 	}
 }
 
-// forScaleDown is GetReplicasForScaleDown. utils/replicaset/canary.go:432 (v1.8.2)
+// forScaleDown models GetReplicasForScaleDown. utils/replicaset/canary.go:432 (v1.8.2)
 func forScaleDown(rs *ReplicaSet, ignoreAvailability bool) int {
 	switch {
 	case rs == nil:
@@ -108,7 +108,7 @@ func drained(rs *ReplicaSet, want, spare, now int) int {
 	return now
 }
 
-// within is adjustReplicaWithinLimits. utils/replicaset/canary.go:272 (v1.8.2)
+// within models adjustReplicaWithinLimits. utils/replicaset/canary.go:272 (v1.8.2)
 func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount int) (int, int) {
 	most, least := b.v.Spec.Replicas+b.surge, b.v.Spec.Replicas-b.unavailable
 	over := max(0, otherCount+drainCount-most)
@@ -126,9 +126,9 @@ func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount in
 	return drainCount, otherCount
 }
 
-// ApproximateCounts are the sizes whose share comes closest to a weight, among those of
-// replicas pods and, if pods may be added, of one more. Of equally close ones it is the
-// first, with the larger canary. utils/replicaset/canary.go:188 (v1.8.2)
+// ApproximateCounts returns the canary and stable sizes whose ratio is closest to weight. The total
+// is replicas, or one more if surge allows it. A tie goes to the first option, which has the larger
+// canary. utils/replicaset/canary.go:188 (v1.8.2)
 func ApproximateCounts(replicas, weight, most, surge int) (canary, stable int) {
 	if replicas == 0 {
 		return 0, 0
@@ -164,7 +164,7 @@ func ApproximateCounts(replicas, weight, most, surge int) (canary, stable int) {
 	return best.canary, best.total - best.canary
 }
 
-// tied says whether rounding up and down are as far from the weight.
+// tied reports whether rounding up and rounding down miss the weight by the same amount.
 func tied(weight, most, total int) bool {
 	_, rest := math.Modf(float64(total) * (float64(weight) / float64(most)))
 	return rest == 0.5

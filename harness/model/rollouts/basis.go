@@ -9,13 +9,13 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Basis is where a rule was read, a path in github.com/argoproj/argo-rollouts.
+// Basis is the source location of a rule in github.com/argoproj/argo-rollouts.
 type Basis = sourceref.Basis
 
-// A Rule names one place in the controller, whatever its line at a tag.
+// Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The rules. Those named branchX belong to Decision.Branch X.
+// The modelled rules. RuleBranchX corresponds to Decision.Branch X.
 const (
 	RuleBranchA       Rule = "branchA"
 	RuleBranchB       Rule = "branchB"
@@ -107,7 +107,8 @@ const (
 	RuleLead    Rule = "lead"
 )
 
-// A place is the file of a rule. Its line is in places/TAG.txt, 0 where it does not exist.
+// ruleSource holds a rule's upstream file and description. The line number is in places/TAG.txt,
+// and is 0 if the release does not have the rule.
 type place struct{ source, note string }
 
 const (
@@ -219,10 +220,10 @@ var places = map[Rule]place{
 //go:embed places
 var placesRead embed.FS
 
-// bases are, for each of lines, the rules that were read.
+// bases holds the source location of every rule, for each entry of releaseLines.
 var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 	for _, l := range lines {
-		text, _ := placesRead.ReadFile("places/" + l.tag + ".txt") // without one nothing was
+		text, _ := placesRead.ReadFile("places/" + l.tag + ".txt") // a missing file means no known locations
 		read := map[Rule]Basis{}
 		for row := range strings.Lines(string(text)) {
 			name, number, _ := strings.Cut(strings.TrimSpace(row), " ")
@@ -235,9 +236,9 @@ var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 	return out
 })
 
-// Basis says where the group's rule is written. It is empty for an unknown rule; Line 0
-// is a rule that the group does not have.
+// Basis returns the source location of rule in the group's release. It is empty for an unknown
+// rule, and its Line is 0 if the group does not have the rule.
 func (g Group) Basis(rule Rule) Basis { return bases()[g.index()][rule] }
 
-// Basis is that of the rules' group.
+// Basis returns the source location of rule in the release that r describes.
 func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// blueGreen is rolloutBlueGreen, in its order: the preview Service, sizes, the pause, the
-// active Service, the status. rollout/bluegreen.go:18 (v1.8.2)
+// blueGreen models rolloutBlueGreen. It reconciles, in order, the preview Service, the ReplicaSet
+// sizes, the pause, the active Service and the status. rollout/bluegreen.go:18 (v1.8.2)
 func (p *pass) blueGreen() {
 	s := p.start.Status
 	changed := s.Current != "" && s.Current != p.start.Template
@@ -18,7 +18,7 @@ func (p *pass) blueGreen() {
 		p.patchScaled()
 		return
 	}
-	p.selects(&p.m.world.PreviewService, "preview", p.start.Template) // whatever pods it has: service.go:86
+	p.selects(&p.m.world.PreviewService, "preview", p.start.Template) // even without available pods: service.go:86
 	if changed {
 		p.m.world.Run = ""
 	} else {
@@ -33,7 +33,7 @@ func (p *pass) blueGreen() {
 	p.syncBlueGreen(changed)
 }
 
-// selects is switchServiceSelector. rollout/service.go:59 (v1.8.2)
+// selects points a Service at version (switchServiceSelector). rollout/service.go:59 (v1.8.2)
 func (p *pass) selects(svc *Service, name, version string) {
 	if svc.Managed && svc.Selector == version {
 		return
@@ -42,8 +42,8 @@ func (p *pass) selects(svc *Service, name, version string) {
 	p.event(EventSwitch, "%s to %s", name, version)
 }
 
-// scaleBlueGreen is reconcileBlueGreenReplicaSets. Unlike the canary's it goes on when one
-// ReplicaSet has changed. rollout/bluegreen.go:82 (v1.8.2)
+// scaleBlueGreen models reconcileBlueGreenReplicaSets. Unlike the canary strategy, it continues
+// after it has scaled one ReplicaSet. rollout/bluegreen.go:82 (v1.8.2)
 func (p *pass) scaleBlueGreen() {
 	p.removeDeadlines()
 	v := p.view()
@@ -64,7 +64,7 @@ func (p *pass) scaleBlueGreen() {
 	}
 }
 
-// previewSize is the blue-green part of NewRSNewReplicas.
+// previewSize returns the size of the new blue-green ReplicaSet (NewRSNewReplicas).
 // utils/replicaset/replicaset.go:252 (v1.8.2)
 func (v View) previewSize() int {
 	s, preview := v.Status, v.Spec.BlueGreen.PreviewReplicas
@@ -79,15 +79,17 @@ func (v View) previewSize() int {
 	return *preview
 }
 
-// selected is isReplicaSetReferenced. rollout/replicaset.go:321 (v1.8.2)
+// selected reports whether the status or a Service refers to version (isReplicaSetReferenced).
+// rollout/replicaset.go:321 (v1.8.2)
 func (p *pass) selected(version string) bool {
 	s, w := p.start.Status, p.m.world
 	return slices.Contains([]string{s.Stable, s.Current, s.Active, s.Preview, w.ActiveService.Selector, w.PreviewService.Selector}, version)
 }
 
-// delayedSize is scaleDownDelayHelper: as it is in the pass that sets the deadline, then
-// spec.replicas, whatever it was before, until the deadline.
-// rollout/replicaset.go:282 (v1.8.2), called with spec.replicas at rollout/bluegreen.go:234
+// delayedSize returns an old ReplicaSet's size during its scale-down delay (scaleDownDelayHelper).
+// The reconcile that sets the deadline keeps the size. Later ones set it to spec.replicas until the
+// deadline. rollout/replicaset.go:282 (v1.8.2), called with spec.replicas at
+// rollout/bluegreen.go:234
 func (p *pass) delayedSize(rs *ReplicaSet) int {
 	switch {
 	case rs.Deadline == nil:
@@ -100,9 +102,9 @@ func (p *pass) delayedSize(rs *ReplicaSet) int {
 	return 0
 }
 
-// fastTracked says whether an update may skip its pause. Before v1.10 any ReplicaSet that
-// had a scale-down deadline when the pass began may: also one that was aborted, and one
-// that is newer than the stable one. rollout/bluegreen.go:113 (v1.8.2)
+// fastTracked reports whether an update may skip its pause. Before v1.10, any ReplicaSet with a
+// scale-down deadline at the start of the reconcile may, even if it was aborted or is newer than
+// the stable one. rollout/bluegreen.go:113 (v1.8.2)
 func (p *pass) fastTracked(v View) bool {
 	active := p.m.world.ActiveService.Selector
 	fast := v.New.Deadline != nil
@@ -112,7 +114,7 @@ func (p *pass) fastTracked(v View) bool {
 	return fast || v.Status.PromoteFull || active == "" || active == v.New.Version
 }
 
-// fastRollback is isFastRollback. rollout/sync.go:955 (v1.10.1)
+// fastRollback models isFastRollback. rollout/sync.go:955 (v1.10.1)
 func (p *pass) fastRollback(v View) bool {
 	if v.New == nil || v.Stable == nil {
 		return false
@@ -124,20 +126,21 @@ func (p *pass) fastRollback(v View) bool {
 	return v.New.BornAt < v.Stable.BornAt && (within || p.inWindow())
 }
 
-// ready is ReadyForPause: the new ReplicaSet has the pods that this stage wants.
+// ready reports whether the new ReplicaSet has all its desired pods available (ReadyForPause).
 // utils/replicaset/bluegreen.go:33 (v1.8.2)
 func (v View) ready() bool {
 	size := v.previewSize()
 	return v.New.Size == size && v.New.Available == size
 }
 
-// saturated is IsSaturated. utils/annotations/annotations.go:257 (v1.8.2)
+// saturated reports whether the new ReplicaSet is fully scaled and available (IsSaturated).
+// utils/annotations/annotations.go:257 (v1.8.2)
 func (v View) saturated() bool {
 	replicas := v.Spec.Replicas
 	return v.New.Size == replicas && v.New.Available == replicas && v.New.Desired != nil && *v.New.Desired == replicas
 }
 
-// pauseBlueGreen is reconcileBlueGreenPause. rollout/bluegreen.go:133 (v1.8.2)
+// pauseBlueGreen models reconcileBlueGreenPause. rollout/bluegreen.go:133 (v1.8.2)
 func (p *pass) pauseBlueGreen() {
 	v := p.view()
 	s := v.Status
@@ -149,12 +152,12 @@ func (p *pass) pauseBlueGreen() {
 	case s.Paused:
 		p.endPause = p.pauseOver(v)
 	default:
-		p.addPause = !s.ControllerPause // else somebody has promoted it
+		p.addPause = !s.ControllerPause // otherwise the user has promoted it
 	}
 }
 
-// pauseOver is CompletedBlueGreenPause. With autoPromotionSeconds a pause that somebody
-// ended is not over: it begins anew. rollout/pause.go:145 (v1.8.2)
+// pauseOver models CompletedBlueGreenPause. With autoPromotionSeconds, a pause that the user ends
+// starts again. rollout/pause.go:145 (v1.8.2)
 func (p *pass) pauseOver(v View) bool {
 	s, b := v.Status, v.Spec.BlueGreen
 	switch {
@@ -168,8 +171,8 @@ func (p *pass) pauseOver(v View) bool {
 	return s.Paused && p.m.world.Now >= s.PausedAt+b.AutoPromotionSeconds
 }
 
-// switchActive is reconcileActiveService: nothing happens before all of spec.replicas are
-// available, not even the way back of an abort. rollout/service.go:104 (v1.8.2)
+// switchActive models reconcileActiveService. The selector changes only when all spec.replicas pods
+// are available, even after an abort. rollout/service.go:104 (v1.8.2)
 func (p *pass) switchActive() {
 	v, svc := p.view(), &p.m.world.ActiveService
 	p.rule = RuleActive
@@ -186,11 +189,11 @@ func (p *pass) switchActive() {
 	p.selects(svc, "active", to)
 }
 
-// syncBlueGreen is syncRolloutStatusBlueGreen. rollout/bluegreen.go:259 (v1.8.2)
+// syncBlueGreen models syncRolloutStatusBlueGreen. rollout/bluegreen.go:259 (v1.8.2)
 func (p *pass) syncBlueGreen(changed bool) {
 	s, v := &p.newStatus, p.view()
 	s.Current = p.start.Template
-	if changed { // the checkpoint, reset here, comes back below
+	if changed { // upstream resets the checkpoint here, but recomputes it below
 		p.clearPause, p.removeAbort = true, true
 		s.PromoteFull = false
 		p.rule = RulePreview
@@ -207,7 +210,8 @@ func (p *pass) syncBlueGreen(changed bool) {
 	p.patch()
 }
 
-// blueGreenReason is shouldFullPromote; "" means not yet. rollout/sync.go:962 (v1.8.2)
+// blueGreenReason returns the reason to promote, or "" if it is too early (shouldFullPromote).
+// rollout/sync.go:962 (v1.8.2)
 func (p *pass) blueGreenReason(v View) string {
 	s := p.newStatus
 	switch {
@@ -227,9 +231,8 @@ func (p *pass) blueGreenReason(v View) string {
 	return "Completed blue-green update"
 }
 
-// checkPoint is calculateScaleUpPreviewCheckPoint. It looks at the status as it was, so
-// that one that the update before has reached outlives a change of the template.
-// rollout/bluegreen.go:322 (v1.8.2)
+// checkPoint models calculateScaleUpPreviewCheckPoint. It reads the old status, so a checkpoint
+// from the previous update survives a template change. rollout/bluegreen.go:322 (v1.8.2)
 func (p *pass) checkPoint(v View) bool {
 	preview := v.Spec.BlueGreen.PreviewReplicas
 	switch {

@@ -1,6 +1,6 @@
 package rollouts
 
-// Command is what a kubectl-argo-rollouts command does to the status: a pure function.
+// Command returns the Rollout status that results from a kubectl-argo-rollouts command.
 type Command func(spec Spec, status Status) Status
 
 // Abort patches status.abort. pkg/kubectl-argo-rollouts/cmd/abort/abort.go:30 (v1.8.2)
@@ -15,8 +15,8 @@ func Retry(_ Spec, s Status) Status {
 	return s
 }
 
-// Promote ends a pause, or else skips the current step: also one whose pods are still
-// starting. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:163 (v1.8.2)
+// Promote ends a pause. Without a pause it skips the current step, even if that step's pods are
+// still starting. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:163 (v1.8.2)
 func Promote(spec Spec, s Status) Status {
 	if s.Paused {
 		s.Paused = false
@@ -54,15 +54,16 @@ var commands = map[Act]Command{
 	ActAbort: Abort, ActRetry: Retry, ActPromote: Promote, ActSkipStep: SkipStep, ActSkipAll: SkipAllSteps, ActPromoteFull: PromoteFull,
 }
 
-// command writes a status. A watch sees that before the controller answers, which may undo it.
+// command patches the status. A watch sees the patch before the controller reacts and possibly
+// reverts it.
 func (m *Machine) command(act Act) {
 	m.world.Status = commands[act](*m.spec, m.world.Status)
 	m.written(string(act))
 	m.wake("%s", act)
 }
 
-// UndoTarget is the version that undo applies: revision, or the second highest when 0,
-// promoted or not. pkg/kubectl-argo-rollouts/cmd/undo/undo.go:143 (v1.8.2)
+// UndoTarget returns the version that undo applies. Revision 0 selects the second highest revision,
+// whether or not it was promoted. pkg/kubectl-argo-rollouts/cmd/undo/undo.go:143 (v1.8.2)
 func UndoTarget(sets []ReplicaSet, revision int) (string, bool) {
 	latest, previous := -1, -1
 	for i, rs := range sets {
@@ -82,8 +83,8 @@ func UndoTarget(sets []ReplicaSet, revision int) (string, bool) {
 	return sets[previous].Version, true
 }
 
-// Undo is the command undo; revision 0 is the previous one. It reports whether there
-// was one.
+// Undo models the undo command and reports whether the revision exists. Revision 0 is the previous
+// one.
 func (m *Machine) Undo(revision int) bool {
 	version, ok := UndoTarget(m.world.Sets, revision)
 	if ok {

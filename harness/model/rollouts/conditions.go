@@ -12,22 +12,22 @@ const (
 	ReasonTimedOut  = "ProgressDeadlineExceeded"
 )
 
-// Progress is the condition Progressing: its reason, and since when the clock of the
-// progress deadline runs, in seconds.
+// Progress is the Progressing condition. At is when the progress deadline timer started, in
+// seconds.
 type Progress struct {
 	Reason string `json:"reason,omitempty"`
 	At     int    `json:"at,omitempty"`
 }
 
-// Counts are the numbers of pods in a status, as a pass counted them.
+// Counts holds the pod counts of the Rollout status.
 type Counts struct {
 	Replicas  int `json:"replicas"`
 	Updated   int `json:"updated"`
 	Available int `json:"available"`
 }
 
-// checkPaused is checkPausedConditions, the begin of every pass: a pause stops the clock
-// of the progress deadline, its end and a retry start it anew. rollout/sync.go:487 (v1.8.2)
+// checkPaused models checkPausedConditions, which starts every reconcile. A pause stops the
+// progress deadline timer; a resume or retry restarts it. rollout/sync.go:487 (v1.8.2)
 func (p *pass) checkPaused() {
 	s := p.start.Status
 	reason := s.Progress.Reason
@@ -47,8 +47,8 @@ func (p *pass) checkPaused() {
 	p.m.world.Status.Progress, p.start.Status.Progress = progress, progress
 }
 
-// conditions is calculateRolloutConditions: whether the update is healthy, gets on, or has
-// not for too long. rollout/sync.go:588 (v1.8.2)
+// conditions marks the update as healthy, progressing or timed out (calculateRolloutConditions).
+// rollout/sync.go:588 (v1.8.2)
 func (p *pass) conditions(s *Status, was Status) {
 	v := p.view()
 	s.Counts = p.counted()
@@ -83,21 +83,21 @@ func (p *pass) conditions(s *Status, was Status) {
 	}
 }
 
-// deadlineAbort aborts an update that has not got on, if that is asked for. From 1.10 on
-// one that is completed is left alone. rollout/sync.go:687 (v1.8.2), :589 (v1.10.1)
+// deadlineAbort aborts a timed-out update if progressDeadlineAbort is set. Since v1.10 it skips
+// completed updates. rollout/sync.go:687 (v1.8.2), :589 (v1.10.1)
 func (p *pass) deadlineAbort(s *Status, v View) {
 	if !p.m.spec.ProgressDeadlineAbort || p.rules.DeadlineSparesCompleted && s.Stable == s.Current {
 		return
 	}
 	p.event(EventAborted, "ReplicaSet has timed out progressing")
 	p.addAbort = true
-	if p.rules.DeadlineSparesCompleted { // evaluated before the conditions: they say so at once
+	if p.rules.DeadlineSparesCompleted { // runs before the conditions, so they show the abort at once
 		s.Progress = Progress{Reason: ReasonAborted, At: p.start.Now}
 		p.event(EventAborted, "Rollout aborted update")
 	}
 }
 
-// counted are the numbers of pods as this pass sees them.
+// counted returns the pod counts at the start of this reconcile.
 func (p *pass) counted() Counts {
 	var c Counts
 	for _, rs := range p.start.Sets {
@@ -110,13 +110,14 @@ func (p *pass) counted() Counts {
 	return c
 }
 
-// healthy is RolloutHealthy. utils/conditions/conditions.go:286 (v1.8.2)
+// healthy models RolloutHealthy. utils/conditions/conditions.go:286 (v1.8.2)
 func (p *pass) healthy(s *Status) bool {
 	n := p.m.spec.Replicas
 	return s.Counts == Counts{n, n, n} && s.Stable != "" && s.Stable == s.Current && s.Index == len(p.m.spec.Steps)
 }
 
-// progresses is RolloutProgressing. utils/conditions/conditions.go:253 (v1.8.2)
+// progresses reports whether the status change counts as progress (RolloutProgressing).
+// utils/conditions/conditions.go:253 (v1.8.2)
 func progresses(was, s Status) bool {
 	return s.Counts.Updated != was.Counts.Updated ||
 		s.Counts.Replicas-s.Counts.Updated < was.Counts.Replicas-was.Counts.Updated ||
@@ -124,13 +125,14 @@ func progresses(was, s Status) bool {
 		s.Stable != was.Stable || s.Index != was.Index || s.StepsHash != was.StepsHash
 }
 
-// indefinite is isIndefiniteStep: what may take any time. rollout/sync.go:563 (v1.8.2)
+// indefinite reports whether the current step is exempt from the progress deadline
+// (isIndefiniteStep). rollout/sync.go:563 (v1.8.2)
 func (p *pass) indefinite(v View) bool {
 	step := v.step()
 	return step != nil && (step.Pause != nil || step.Analysis) || v.Status.Paused
 }
 
-// scalingDown is isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
+// scalingDown models isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
 func (p *pass) scalingDown(v View) bool {
 	for _, rs := range v.Others {
 		if rs.Deadline != nil {
@@ -140,7 +142,7 @@ func (p *pass) scalingDown(v View) bool {
 	return false
 }
 
-// timedOut is RolloutTimedOut. utils/conditions/conditions.go:341 (v1.8.2)
+// timedOut models RolloutTimedOut. utils/conditions/conditions.go:341 (v1.8.2)
 func (p *pass) timedOut(s Status) bool {
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused:
@@ -151,8 +153,7 @@ func (p *pass) timedOut(s Status) bool {
 	return s.Progress.At+p.m.spec.progressDeadline() < p.start.Now
 }
 
-// NextTimeout is how many seconds from now the update has not got on for too long, and
-// whether that is to come.
+// NextTimeout returns the seconds until the progress deadline expires, or false if none is pending.
 func (m *Machine) NextTimeout() (seconds int, ok bool) {
 	p := &pass{m: m, rules: m.rules, start: m.World()}
 	s, v := m.Status(), p.view()
@@ -164,5 +165,5 @@ func (m *Machine) NextTimeout() (seconds int, ok bool) {
 		return 0, false
 	}
 	left := s.Progress.At + m.spec.progressDeadline() + 1 - m.world.Now
-	return left, left > 0 // at rest one that is over was not noticed: each pass fails
+	return left, left > 0 // an expired deadline goes unnoticed if every reconcile fails
 }

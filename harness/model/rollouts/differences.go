@@ -2,13 +2,13 @@ package rollouts
 
 import "reflect"
 
-// A Difference is a behaviour that two sets of rules do not share.
+// Difference is one behaviour that differs between two Rules values.
 type Difference struct {
 	Rule  Rule
 	field int
 }
 
-// Differences are those between two sets of rules.
+// Differences returns the behaviours in which a and b differ.
 func Differences(a, b Rules) []Difference {
 	var out []Difference
 	left, right := reflect.ValueOf(a), reflect.ValueOf(b)
@@ -21,7 +21,7 @@ func Differences(a, b Rules) []Difference {
 	return out
 }
 
-// With are the rules with some behaviours of others.
+// With returns a copy of r that takes the given behaviours from others.
 func (r Rules) With(others Rules, behaviours ...Difference) Rules {
 	to, from := reflect.ValueOf(&r).Elem(), reflect.ValueOf(others)
 	for _, d := range behaviours {

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// AppendForm appends all that decides over what can still become of the Rollout: to two
-// machines with the same form the same will happen. Versions go by their age and times count
-// from now, and of ReplicaSets without pods only those are there that something may come back
-// to. That is so at rest, and as long as nobody applies a version by its name. More adds what
-// a caller knows of a version.
+// AppendFingerprint appends an encoding of all state that affects the Rollout's future, so two
+// machines with equal fingerprints behave the same. It identifies versions by age, makes times
+// relative to now, and omits empty ReplicaSets that nothing can return to. The guarantee holds in
+// steady state, as long as no move deploys an old version by name. The more callback adds the
+// caller's own state for each version.
 func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 	w, s := &m.world, m.world.Status
 	f := form{bytes: b, names: make([]string, 0, 8)}
@@ -23,7 +23,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 			gone, delayed = gone+1, delayed || rs.Deadline != nil
 			continue
 		}
-		f.number(min(gone, m.spec.WindowRevisions)) // the window counts them
+		f.number(min(gone, m.spec.WindowRevisions)) // rollbackWindow counts the omitted ReplicaSets
 		f.names, ranks, gone = append(f.names, rs.Version), append(ranks, rs.Revision), 0
 	}
 	for _, rs := range w.Sets {
@@ -53,7 +53,7 @@ func (m *Machine) AppendForm(b []byte, more func(version string) int) []byte {
 	return f.bytes
 }
 
-// named says whether anything names a version.
+// isReferenced reports whether the template, the status, a Service or a subset refers to version.
 func (m *Machine) named(version string) bool {
 	w, s := &m.world, &m.world.Status
 	for _, name := range [...]string{
@@ -67,8 +67,8 @@ func (m *Machine) named(version string) bool {
 	return false
 }
 
-// pausedFor is how long a pause has lasted, as far as one can end by itself: who skips a step
-// takes the pause along to the next.
+// pausedFor returns the seconds spent in the current pause, capped at the longest timed pause. The
+// cap covers all steps because skipping a step carries the pause over to the next.
 func (m *Machine) pausedFor() int {
 	if !m.world.Status.Paused {
 		return 0
@@ -85,8 +85,8 @@ func (m *Machine) pausedFor() int {
 	return min(m.world.Now-m.world.Status.PausedAt, longest)
 }
 
-// stalledFor is how long the clock of the progress deadline has run, where it does: what is
-// healthy starts it anew when it is so no more.
+// stalledFor returns the seconds on the progress deadline timer, or 0 if it is not running. A
+// healthy Rollout restarts the timer when it becomes unhealthy.
 func (m *Machine) stalledFor() int {
 	s := m.world.Status
 	switch s.Progress.Reason {
@@ -99,10 +99,10 @@ func (m *Machine) stalledFor() int {
 	return min(m.world.Now-s.Progress.At, m.spec.progressDeadline()+1)
 }
 
-// A form is written field after field.
+// fingerprint encodes a Machine's state field by field.
 type form struct {
 	bytes []byte
-	// names are the versions that it has, oldest first.
+	// names lists the included versions, oldest first.
 	names []string
 }
 
@@ -134,7 +134,7 @@ func (f *form) flags(all ...bool) {
 	f.number(bits)
 }
 
-// until is how far a moment is from now, and whether there is one; one that is over is.
+// until encodes the time from now to at: 0 if it has passed, and -1 if at is nil.
 func (f *form) until(at *int, now int) {
 	if at == nil {
 		f.number(-1)

@@ -6,35 +6,35 @@ import (
 	"slices"
 )
 
-// A Service is a selector. Managed is the annotation that the controller leaves on a
-// Service that it adopted.
+// Service holds a Service's selector. Managed is true once the controller has adopted and annotated
+// the Service.
 type Service struct {
 	Selector string `json:"selector,omitempty"`
 	Managed  bool   `json:"managed,omitempty"`
 }
 
-// Subsets is the DestinationRule: the version that each subset selects.
+// Subsets holds the version that each DestinationRule subset selects.
 type Subsets struct {
 	Canary string `json:"canary,omitempty"`
 	Stable string `json:"stable,omitempty"`
 }
 
-// World is everything outside the Rollout's spec: what kubectl would show. Recordings of
-// Rollouts that were found have it in their headers.
+// World is the cluster state around a Rollout's spec. Recordings of existing Rollouts store it as
+// JSON in their headers.
 type World struct {
 	Sets []ReplicaSet `json:"sets"` // oldest first
 	State
 }
 
-// State is what of a World is no ReplicaSet. States are compared with ==.
+// State is a World without its ReplicaSets. It must stay comparable with ==.
 type State struct {
 	Now            int     `json:"now"` // seconds
 	Template       string  `json:"template"`
 	Status         Status  `json:"status"`
-	Phase          string  `json:"phase,omitempty"`  // status.phase, which a pass that fails does not write
+	Phase          string  `json:"phase,omitempty"`  // status.phase; a failed reconcile does not update it
 	Weight         int     `json:"weight,omitempty"` // canary weight of the VirtualService
-	Second         int     `json:"second,omitempty"` // of the second one
-	Header         bool    `json:"header,omitempty"` // whether they have the managed route
+	Second         int     `json:"second,omitempty"` // canary weight of the second VirtualService
+	Header         bool    `json:"header,omitempty"` // whether the managed header route exists
 	CanaryService  Service `json:"canaryService,omitzero"`
 	StableService  Service `json:"stableService,omitzero"`
 	Subsets        Subsets `json:"subsets,omitzero"`
@@ -44,29 +44,29 @@ type State struct {
 	Stale          int     `json:"-"` // pods that are older than spec.restartAt
 }
 
-// A Machine is one Rollout and its controller. Its methods are moves of the environment;
-// Pass and Settle let the controller act.
+// Machine simulates one Rollout and its controller. Reconcile and Settle run the controller; the
+// other mutating methods are external changes.
 type Machine struct {
 	rules Rules
-	// spec is shared by clones: who edits it makes another one.
+	// spec is shared between clones, so an edit must replace it.
 	spec  *Spec
 	world World
 	trace *Trace
 	woken string
 	// steps is the hash of spec.Steps.
 	steps string
-	// prompt: see Prompt.
+	// instantReadiness is set by EnableInstantReadiness.
 	prompt bool
-	// away: no controller runs.
+	// controllerDown is true while no controller runs.
 	away bool
-	// look is who watches, nil while a trace is kept; by is what decided what is seen.
+	// watcher is the Watch callback, or nil while a trace is kept.
 	look func(*World)
 	by   decided
-	// before, start and others are what a pass copies the ReplicaSets into.
+	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
 	before, start, others []ReplicaSet
 }
 
-// NewMachine returns a Rollout that does not exist yet: Deploy the first version.
+// NewMachine returns a Machine without ReplicaSets. Call Deploy to create the first version.
 func NewMachine(rules Rules, spec Spec) *Machine {
 	if spec.Routing == "" {
 		spec.Routing = RoutingServices
@@ -78,8 +78,8 @@ func NewMachine(rules Rules, spec Spec) *Machine {
 	return m
 }
 
-// Resume returns a Rollout that is there already, in a world as somebody found it. Its
-// controller has seen the steps that the spec has.
+// Resume returns a Machine for an existing Rollout in the given state. It assumes that the
+// controller has already observed the spec's steps.
 func Resume(rules Rules, spec Spec, found World) *Machine {
 	m := NewMachine(rules, spec)
 	m.world = found
@@ -91,11 +91,11 @@ func Resume(rules Rules, spec Spec, found World) *Machine {
 	return m
 }
 
-// Prompt makes pods available as soon as they are made, before the next pass: those of a
-// program that starts faster than the controller works.
+// EnableInstantReadiness makes new pods available before the next reconcile. It models an
+// application that starts faster than the controller reacts.
 func (m *Machine) Prompt() { m.prompt = true }
 
-// Clone returns an independent copy, for trying what would happen.
+// Clone returns an independent copy.
 func (m *Machine) Clone() *Machine {
 	c := *m
 	c.world = m.World()
@@ -107,15 +107,15 @@ func (m *Machine) Clone() *Machine {
 	return &c
 }
 
-// Watch shows each state that traffic meets from now on, also those within a pass, of which
-// services, subsets and weights are written one after the other. No trace is kept then.
+// Watch calls look with every later state that traffic can encounter, including those between the
+// Service, subset and weight writes of one reconcile. It turns tracing off.
 func (m *Machine) Watch(look func(*World)) {
 	m.look, m.trace = look, nil
 	m.before, m.start, m.others = nil, nil, nil
 }
 
-// DecidedBy are the rules by which what is seen is so: what chose the weight or did without
-// one, what held it back, and the window, if it is what ended the steps.
+// DecidedBy returns the rules behind the current state: the rule that chose or skipped the weight,
+// any check that blocked it, and rollbackWindow if it skipped the steps.
 func (m *Machine) DecidedBy() []Rule {
 	out := []Rule{cmp.Or(m.by.rule, ruleOf(m.by.branch)), heldBy[m.by.held]}
 	if InWindow(m.world.Sets, m.world.Template, m.world.Status.Stable, m.spec.WindowRevisions) {
@@ -124,14 +124,14 @@ func (m *Machine) DecidedBy() []Rule {
 	return slices.DeleteFunc(out, func(r Rule) bool { return m.rules.Basis(r).Line == 0 })
 }
 
-// decided is what a pass went by.
+// decisionSource records which rules a reconcile followed.
 type decided struct {
 	branch string
 	rule   Rule
 	held   string
 }
 
-// heldBy are the rules of Row.Held.
+// heldBy maps the values of Row.BlockedBy to their rules.
 var heldBy = map[string]Rule{"G": RuleStableGuard, "I": RuleSubsetGuard}
 
 func (m *Machine) specify(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }
@@ -143,7 +143,7 @@ func (m *Machine) World() World {
 	return w
 }
 
-// Sets are the ReplicaSets as they are now, oldest first, for reading only.
+// Sets returns the current ReplicaSets, oldest first. The caller must not modify them.
 func (m *Machine) Sets() []ReplicaSet { return m.world.Sets }
 
 // Rules returns the rules of the controller.
@@ -158,7 +158,7 @@ func (m *Machine) Status() Status { return m.world.Status }
 // Weight returns the canary weight of the VirtualService.
 func (m *Machine) Weight() int { return m.world.Weight }
 
-// ReplicaSet returns the one of that version, and whether it exists.
+// ReplicaSet returns the ReplicaSet of a version and whether it exists.
 func (m *Machine) ReplicaSet(version string) (ReplicaSet, bool) {
 	if rs := find(m.world.Sets, version); rs != nil {
 		return *rs, true
@@ -179,8 +179,8 @@ func (m *Machine) ResetTrace() {
 	m.trace.Start.Move = "start"
 }
 
-// Deploy applies the template of a version. The controller creates its ReplicaSet, or
-// takes the one that is there.
+// Deploy applies the pod template of a version. The controller then creates or reuses its
+// ReplicaSet.
 func (m *Machine) Deploy(version string) {
 	m.world.Template = version
 	m.wake("deploy %s", version)
@@ -202,15 +202,15 @@ func (m *Machine) SetReplicas(replicas int) {
 	m.wake("scale to %d", replicas)
 }
 
-// EditWeight is somebody else's edit of the first VirtualService.
+// EditWeight simulates another client changing the canary weight of the first VirtualService.
 func (m *Machine) EditWeight(weight int) {
 	m.world.Weight = weight
 	m.written(fmt.Sprintf("edit weight to %d", weight))
 	m.wake("edited")
 }
 
-// written makes a row of what somebody else wrote, as a watch sees it before the controller
-// answers.
+// recordExternalWrite adds a trace row for another client's write, as a watch sees it before the
+// controller reacts.
 func (m *Machine) written(move string) {
 	if m.look != nil {
 		return
@@ -238,21 +238,21 @@ func (m *Machine) Ready(version string, n int) {
 	m.wake("ready %s %d", version, rs.Available)
 }
 
-// Elapse lets time pass. Pauses end and scale-down deadlines expire at the next pass.
+// Elapse advances the clock. Pauses and scale-down deadlines expire in the next reconcile.
 func (m *Machine) Elapse(seconds int) {
 	m.world.Now += seconds
 	m.wake("elapse %ds", seconds)
 }
 
-// wake notes the move that the next pass answers.
+// wake records the move that triggers the next reconcile.
 func (m *Machine) wake(format string, args ...any) {
 	if m.look == nil {
 		m.woken = fmt.Sprintf(format, args...)
 	}
 }
 
-// Pass lets the controller reconcile once and reports whether anything changed. The
-// ReplicaSet controller and the informers then catch up at once.
+// Reconcile runs the controller once and reports whether anything changed. The ReplicaSet
+// controller and the informers then catch up immediately.
 func (m *Machine) Pass() bool {
 	if m.away {
 		m.written(m.woken)
@@ -278,19 +278,19 @@ func (m *Machine) Pass() bool {
 		m.world.ChangeRoles()
 		m.written("roles change")
 		if m.look == nil {
-			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // all of it is one write
+			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // the swap is a single write
 		}
 	}
 	return changed
 }
 
-// ChangeRoles: with a promotion ping and pong do, and their weights are the other role's.
+// SwapPingPong swaps the roles and weights of the ping and pong Services, as a promotion does.
 func (s *State) ChangeRoles() {
 	s.CanaryService, s.StableService, s.Weight = s.StableService, s.CanaryService, 100-s.Weight
 }
 
-// Settle lets the controller reconcile until a pass changes nothing, or max passes. It
-// returns the number of passes; a result of max means that it may not have settled.
+// Settle reconciles until nothing changes, at most max times, and returns the number of reconciles.
+// A result of max means that the Rollout may not have settled.
 func (m *Machine) Settle(max int) int {
 	for n := 1; n <= max; n++ {
 		if !m.Pass() {
@@ -300,8 +300,8 @@ func (m *Machine) Settle(max int) int {
 	return max
 }
 
-// catchUp is the ReplicaSet controller: it creates the pods that are wanted, not
-// available yet, and deletes those that are not, unavailable ones first.
+// syncPods models the ReplicaSet controller. It creates missing pods as unavailable and deletes
+// surplus pods, unavailable ones first.
 func (m *Machine) catchUp() {
 	for i := range m.world.Sets {
 		rs := &m.world.Sets[i]
@@ -347,8 +347,8 @@ func (m *Machine) row() Row {
 	}
 }
 
-// byVersion is a number of each ReplicaSet. It is the last row's map where nothing differs,
-// as in most passes: a fleet has millions of rows.
+// byVersion maps each version to a value of its ReplicaSet. It reuses the previous row's map if
+// nothing changed, because checking many Rollouts produces millions of rows.
 func byVersion(sets []ReplicaSet, of func(ReplicaSet) int, last map[string]int) map[string]int {
 	differs := func(rs ReplicaSet) bool { n, there := last[rs.Version]; return !there || n != of(rs) }
 	if last != nil && len(last) == len(sets) && !slices.ContainsFunc(sets, differs) {

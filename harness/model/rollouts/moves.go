@@ -6,47 +6,47 @@ import (
 	"strings"
 )
 
-// An Act is what somebody does to a Rollout, or what becomes of its pods.
+// MoveKind is a kind of user action on a Rollout, or of change to its pods.
 type Act string
 
-// The acts.
+// The kinds of move.
 const (
-	ActNone        Act = ""                            // nothing: the controller is looked at
-	ActDeploy      Act = "deploy"                      // apply the template of Version
-	ActReady       Act = "ready"                       // let Count pods of Version be ready, also those that come later
-	ActPromote     Act = "promote"                     // the command
-	ActPromoteFull Act = "promote --full"              // the command
-	ActSkipStep    Act = "promote --skip-current-step" // the command
-	ActSkipAll     Act = "promote --skip-all-steps"    // the command
-	ActAbort       Act = "abort"                       // the command
-	ActRetry       Act = "retry"                       // the command
-	ActElapse      Act = "elapse"                      // let Count seconds pass
-	ActSteps       Act = "edit steps"                  // apply Steps
-	ActReplicas    Act = "scale"                       // apply spec.replicas, Count
-	ActWeight      Act = "edit weight"                 // somebody else writes the VirtualService's canary weight, Count
-	ActPass        Act = "analysis passes"             // the one that runs
-	ActFail        Act = "analysis fails"              // the one that runs
-	ActRestart     Act = "restart pods"                // write spec.restartAt; the pods that come are not ready
-	ActUnpin       Act = "unpin stable"                // somebody takes the hash out of the stable or active Service
-	ActEdit        Act = "edit"                        // apply Spec
-	ActStop        Act = "stop controller"             // ask it to end
-	ActKill        Act = "kill controller"             // end it without asking
-	ActController  Act = "controller"                  // end the controller and start Version of it, "" for the same again
+	ActNone        Act = ""       // do nothing and observe the controller
+	ActDeploy      Act = "deploy" // apply the template of Version
+	ActReady       Act = "ready"  // allow Count pods of Version to be ready, including later ones
+	ActPromote     Act = "promote"
+	ActPromoteFull Act = "promote --full"
+	ActSkipStep    Act = "promote --skip-current-step"
+	ActSkipAll     Act = "promote --skip-all-steps"
+	ActAbort       Act = "abort"
+	ActRetry       Act = "retry"
+	ActElapse      Act = "elapse"          // advance the clock by Count seconds
+	ActSteps       Act = "edit steps"      // apply Steps
+	ActReplicas    Act = "scale"           // set spec.replicas to Count
+	ActWeight      Act = "edit weight"     // another client sets the VirtualService's canary weight to Count
+	ActPass        Act = "analysis passes" // the running analysis succeeds
+	ActFail        Act = "analysis fails"  // the running analysis fails
+	ActRestart     Act = "restart pods"    // set spec.restartAt; replacement pods start unready
+	ActUnpin       Act = "unpin stable"    // remove the hash from the stable or active Service's selector
+	ActEdit        Act = "edit"            // apply Spec
+	ActStop        Act = "stop controller" // shut down gracefully
+	ActKill        Act = "kill controller" // terminate immediately
+	ActController  Act = "controller"      // replace the controller with Version; "" restarts the same one
 )
 
-// A Move is one act. Fields that the act does not name mean nothing.
+// RolloutMove is one action on a Rollout. Fields that its kind does not use are ignored.
 type Move struct {
 	Act     Act
 	Version string
 	Count   int
 	Steps   []Step
 	Spec    *Spec
-	// Until is a weight at which the next move comes at once: an operator answers to what a
-	// watch shows, also to a weight that lasts for one pass.
+	// Until is a weight at which the next move starts immediately. It models an operator who reacts
+	// to a watch, even if the weight lasts for only one reconcile.
 	Until *int
 }
 
-// String says the move in a few words, such as "ready v2 3".
+// String returns a short description such as "ready v2 3".
 func (mv Move) String() string {
 	switch mv.Act {
 	case ActDeploy:
@@ -65,22 +65,22 @@ func (mv Move) String() string {
 	return string(mv.Act)
 }
 
-// Deploy is the move that applies a version's template.
+// Deploy returns a move that applies a version's pod template.
 func Deploy(version string) Move { return Move{Act: ActDeploy, Version: version} }
 
-// Ready is the move that lets so many pods of a version be ready.
+// Ready returns a move that allows the given number of a version's pods to be ready.
 func Ready(version string, pods int) Move { return Move{Act: ActReady, Version: version, Count: pods} }
 
-// Elapse is the move that lets some seconds pass.
+// Elapse returns a move that advances the clock.
 func Elapse(seconds int) Move { return Move{Act: ActElapse, Count: seconds} }
 
-// Scale is the move that writes spec.replicas.
+// Scale returns a move that sets spec.replicas.
 func Scale(replicas int) Move { return Move{Act: ActReplicas, Count: replicas} }
 
-// Do is a move that needs no more than its name.
+// Do returns a move that takes no arguments.
 func Do(act Act) Move { return Move{Act: act} }
 
-// Make makes a move, which the controller has yet to answer.
+// Apply performs a move without running the controller.
 func (m *Machine) Make(mv Move) {
 	m.woken = cmp.Or(string(mv.Act), m.woken)
 	switch mv.Act {

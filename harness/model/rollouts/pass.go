@@ -17,9 +17,9 @@ const (
 	EventSubsetUpdate = "UpdatedDestinationRule"
 )
 
-// A pass is rolloutContext: one reconcile. It reads start, the copy taken when it began,
-// and writes to the machine's world, except that a switched selector is seen at once.
-// rollout/canary.go:20 (v1.8.2)
+// reconciler holds the state of one reconcile, like upstream's rolloutContext. It reads the
+// snapshot in start and writes to the machine's world. Only selector changes are visible within the
+// same reconcile. rollout/canary.go:20 (v1.8.2)
 type pass struct {
 	m     *Machine
 	rules Rules
@@ -27,12 +27,12 @@ type pass struct {
 
 	newStatus Status
 	decision  Decision
-	// rule is what decided where it was not the decision's branch.
+	// rule is the deciding rule, if it is not the branch of decision.
 	rule   Rule
 	held   string
 	events []string
 	err    string
-	// weightFirst: the weight was written before the subsets.
+	// weightFirst is true if the weight was written before the subsets.
 	weightFirst bool
 
 	removeAbort bool
@@ -40,15 +40,16 @@ type pass struct {
 	endPause    bool
 	addPause    bool
 	addAbort    bool
-	// failed: an analysis has, which aborts. retried: this is the first pass after a retry.
+	// failed is true if an analysis failed, which aborts the update. retried is true in the first
+	// reconcile after a retry.
 	failed, retried bool
 }
 
-// watched shows the world as it is now.
+// notifyWatcher passes the current world to the Watch callback, if any.
 func (p *pass) watched() {
 	if p.m.look != nil {
 		if by := (decided{p.decision.Branch, p.rule, p.held}); by != (decided{}) {
-			p.m.by = by // else it is what the last pass left
+			p.m.by = by // otherwise keep the previous reconcile's value
 		}
 		p.m.look(&p.m.world)
 	}
@@ -114,14 +115,14 @@ func (p *pass) findNew(endsEarly bool) {
 	p.start.Sets = p.m.start
 }
 
-// view is what the formulas read: the status as it was when the pass began.
+// view returns the inputs of the formulas, with the status from the start of the reconcile.
 func (p *pass) view() View {
 	s := p.start.Status
 	v := View{
 		Spec: *p.m.spec, Status: s, Aborted: p.aborted(),
 		New: find(p.start.Sets, p.start.Template), Stable: find(p.start.Sets, s.Stable),
 	}
-	p.m.others = p.m.others[:0] // the same in all views of a pass
+	p.m.others = p.m.others[:0] // identical for all views of one reconcile
 	for _, rs := range p.start.Sets {
 		if rs.Version != p.start.Template && rs.Version != s.Stable {
 			p.m.others = append(p.m.others, rs)
@@ -133,9 +134,9 @@ func (p *pass) view() View {
 
 func (p *pass) aborted() bool { return (p.start.Status.Abort || p.failed) && !p.removeAbort }
 
-// scaled is isScalingEvent: spec.replicas is not what the new or the stable ReplicaSet
-// was last sized for. Then a pass sizes ReplicaSets and leaves services and routing alone.
-// rollout/sync.go:320 (v1.8.2); v1.7 looks at every ReplicaSet with pods (:332)
+// scaled reports whether spec.replicas changed since the new or stable ReplicaSet was last sized
+// (isScalingEvent). Such a reconcile only resizes ReplicaSets and skips Services and routing.
+// rollout/sync.go:320 (v1.8.2); v1.7 checks every ReplicaSet with pods (:332)
 func (p *pass) scaled() bool {
 	for _, rs := range p.start.Sets {
 		if rs.Version != p.start.Template && rs.Version != p.start.Status.Stable && !p.rules.AnyReplicaSetScales {
@@ -160,7 +161,7 @@ func (p *pass) inWindow() bool {
 	return InWindow(s.Sets, s.Template, s.Status.Stable, p.m.spec.WindowRevisions)
 }
 
-// reconcileServices points the selectors. rollout/service.go:253 (v1.8.2)
+// reconcileServices updates the Service selectors. rollout/service.go:253 (v1.8.2)
 func (p *pass) reconcileServices() {
 	v, w := p.view(), &p.m.world
 	if v.Spec.PingPong { // rollout/service.go:245 (v1.8.2)
@@ -176,8 +177,8 @@ func (p *pass) reconcileServices() {
 	p.ensureService(&w.CanaryService, "canary", v.New, true)
 }
 
-// ensureService moves a selector if the ReplicaSet has an available pod; all of them the
-// first time, when the Service is adopted. rollout/service.go:293 (v1.8.2)
+// ensureService switches a selector once the ReplicaSet has an available pod. When it first adopts
+// the Service, all pods must be available. rollout/service.go:293 (v1.8.2)
 func (p *pass) ensureService(svc *Service, name string, rs *ReplicaSet, check bool) {
 	if p.m.spec.Routing != RoutingServices || rs == nil || svc.Selector == rs.Version {
 		return
@@ -189,7 +190,7 @@ func (p *pass) ensureService(svc *Service, name string, rs *ReplicaSet, check bo
 	p.event(EventSwitch, "%s to %s", name, rs.Version)
 }
 
-// reconcileTraffic returns false when an error ends the pass.
+// reconcileTraffic updates the routing and returns false if an error ends the reconcile.
 // rollout/trafficrouting.go:156 (v1.8.2)
 func (p *pass) reconcileTraffic() bool {
 	v, w := p.view(), &p.m.world
@@ -229,10 +230,9 @@ func (p *pass) reconcileTraffic() bool {
 	return true
 }
 
-// setWeight is Istio's SetWeight. Where no route is named it patches the first one without
-// a name; from v1.8.3 on also one with a name, if it is the only one: a managed route
-// makes it one of two, and then none is patched.
-// rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
+// setWeight models the Istio router's SetWeight. If the Rollout lists no routes, it patches the
+// first unnamed route. Since v1.8.3 it also patches a named route if that is the only one; once a
+// managed route is added, it patches neither. rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
 func (p *pass) setWeight(want int) {
 	w := &p.m.world
 	if p.m.spec.RoutesOmitted && (!p.rules.OnlyRouteNeedsNoName || w.Header) {
@@ -244,8 +244,9 @@ func (p *pass) setWeight(want int) {
 	}
 }
 
-// removeHeader is RemoveManagedRoutes. It comes before the stable guard, and from v1.8 on
-// also whenever the canary has no available pod. rollout/trafficrouting.go:225 (v1.8.2)
+// removeHeader models RemoveManagedRoutes, which runs before the stable availability check. Since
+// v1.8 it also runs whenever the canary has no available pod. rollout/trafficrouting.go:225
+// (v1.8.2)
 func (p *pass) removeHeader() {
 	switch p.decision.Branch {
 	case "B", "C", "E":
@@ -257,8 +258,8 @@ func (p *pass) removeHeader() {
 	}
 }
 
-// setHeader makes or removes the managed route while the step that says so is the current
-// one, which is for one pass. rollout/trafficrouting.go:272 (v1.8.2)
+// setHeader creates or removes the managed route during the single reconcile in which a
+// setHeaderRoute step is current. rollout/trafficrouting.go:272 (v1.8.2)
 func (p *pass) setHeader(v View) {
 	step := v.step()
 	if step == nil || step.Header == "" || v.New == nil || v.New.Revision <= 1 {
@@ -267,8 +268,8 @@ func (p *pass) setHeader(v View) {
 	p.m.world.Header = step.Header == HeaderSet
 }
 
-// hashes are the versions to balance between. On the way back to stable the canary is
-// the one that was wanted before. rollout/trafficrouting.go:187 (v1.8.2)
+// hashes returns the two versions that share the traffic. During a rollback to stable, the canary
+// is the previously desired version. rollout/trafficrouting.go:187 (v1.8.2)
 func (p *pass) hashes(v View) (canary, stable string) {
 	if v.New != nil {
 		canary = v.New.Version

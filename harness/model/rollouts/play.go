@@ -2,46 +2,46 @@ package rollouts
 
 import "slices"
 
-// A Stop is where the controller has come to rest after a move.
+// MoveResult is the steady state that the controller reaches after a move.
 type Stop struct {
 	Move Move
-	// Title is that of the leg that the move belongs to.
+	// Title is the title of the phase that the move belongs to.
 	Title string
-	// Row is the state; its Pass is -1 where the controller did not come to rest, its Err why
-	// each further pass fails.
+	// Row is the final state. Row.Pass is -1 if the controller did not settle, and Row.Err is set
+	// if every further reconcile fails.
 	Row Row
-	// Rows is how many rows the trace has by then.
+	// Rows is the length of the trace at this point.
 	Rows int
-	// Restless: it goes on writing what changes nothing, see Trace.Restless.
+	// HotLoop is true if the controller keeps writing without effect. See Trace.IsHotLooping.
 	Restless bool
-	// Flips: the canary Service of an aborted version with pods went back to the stable one
-	// on the way there. As long as the controller sees such pods it goes to and fro, which
-	// the rows do not have.
+	// ServiceFlaps is true if the canary Service switched back to stable while the aborted version
+	// still had pods. The real controller flips the selector back and forth while such pods exist;
+	// the rows do not show that.
 	Flips bool
-	// Away: no controller runs.
+	// ControllerDown is true if no controller runs.
 	Away bool
 }
 
-// A Play is a set-up and a drill, as the model has them.
+// Simulation is the model's result for a drill and its set-up.
 type Play struct {
-	// SetUp and Stops have one stop for each move of the set-up and of the drill.
+	// SetUp and Stops hold one result for each move of the set-up and of the drill.
 	SetUp, Stops []Stop
-	// Trace is that of the drill.
+	// Trace covers the drill, without the set-up.
 	Trace
 }
 
-// A Leg is the moves in a row that share a title, and what the controller makes of them. In a
-// run it is a step of the script.
+// ScriptPhase holds consecutive moves with the same title and the controller's reaction to them. It
+// corresponds to one script step of a run.
 type Leg struct {
 	Title string
 	Stops []Stop
 	Trace
 }
 
-// Move is the first of the leg.
+// FirstMove returns the move that starts the phase.
 func (l Leg) Move() Move { return l.Stops[0].Move }
 
-// ByTitle cuts stops where their title changes.
+// GroupByTitle splits stops wherever the title changes.
 func ByTitle(stops []Stop) (out [][]Stop) {
 	for from, to := 0, 1; from < len(stops); to++ {
 		if to == len(stops) || stops[to].Title != stops[from].Title {
@@ -51,7 +51,7 @@ func ByTitle(stops []Stop) (out [][]Stop) {
 	return out
 }
 
-// Legs are those of the drill.
+// Phases returns the phases of the drill, without the set-up.
 func (p *Play) Legs() []Leg {
 	var out []Leg
 	trace, from := p.Trace, 0
@@ -64,7 +64,7 @@ func (p *Play) Legs() []Leg {
 	return out
 }
 
-// Leg finds one by its title.
+// PhaseByTitle returns the first phase with the given title.
 func (p *Play) Leg(title string) (Leg, bool) {
 	legs := p.Legs()
 	if i := slices.IndexFunc(legs, func(l Leg) bool { return l.Title == title }); i >= 0 {

@@ -12,33 +12,32 @@ const (
 	V3 = "v3"
 )
 
-// Apart is how long births of ReplicaSets must be apart to be told from each other, in
-// seconds: creation timestamps have whole ones.
+// CreationGapSeconds is how far apart ReplicaSets must be created to have a clear order. Creation
+// timestamps have a resolution of one second.
 const Apart = 2
 
-// LegDeploy is the title of the leg that brings v1 up.
+// TitleDeploy is the title of the phase that deploys v1.
 const LegDeploy = "deploy v1"
 
-// Bounds of the passes after a move, and of the moves of a leg.
+// Limits on the reconciles after one move and on the moves in one phase.
 const (
 	settleMax = 100
 	movesMax  = 10000
 )
 
-// A Player makes one move after the other, each when the controller has come to rest after
-// the one before.
+// Simulator applies moves to a Machine and lets the controller settle after each one.
 type Player struct {
 	Machine *Machine
-	// Held is how many pods of a version the moves let be ready, also those that are made
-	// later. Where it is nil pods become ready in moves that say so only.
+	// ReadyLimits is how many pods of each version may be ready, including pods created later. If
+	// it is nil, pods become ready only through explicit moves.
 	Held map[string]int
-	// Title is that of the leg under way.
+	// Title is the title of the current phase.
 	Title string
 
 	setUp, stops []Stop
 }
 
-// NewPlayer plays on a machine. Its pods stay as ready as they are.
+// NewSimulator returns a Simulator for m that keeps the current number of ready pods.
 func NewPlayer(m *Machine) *Player {
 	p := &Player{Machine: m, Held: map[string]int{}}
 	for _, rs := range m.Sets() {
@@ -47,7 +46,8 @@ func NewPlayer(m *Machine) *Player {
 	return p
 }
 
-// Ramped has brought v1 up, and lets pods become ready in moves that say so only.
+// NewDeployedSimulator returns a Simulator with v1 fully deployed. Further pods become ready only
+// through explicit moves.
 func Ramped(rules Rules, spec Spec) *Player {
 	p := &Player{Machine: NewMachine(rules, spec)}
 	p.Leg(LegDeploy, Deploy(V1))
@@ -57,21 +57,21 @@ func Ramped(rules Rules, spec Spec) *Player {
 	return p
 }
 
-// Clone returns an independent copy, for trying what would happen.
+// Clone returns an independent copy.
 func (p *Player) Clone() *Player {
 	return &Player{Machine: p.Machine.Clone(), Held: maps.Clone(p.Held), setUp: slices.Clip(p.setUp), stops: slices.Clip(p.stops)}
 }
 
-// Begin lets the drill begin: all moves so far were its set-up.
+// EndSetUp marks all moves so far as set-up and starts the drill's trace.
 func (p *Player) Begin() {
 	p.setUp, p.stops = append(p.setUp, p.stops...), nil
 	p.Machine.ResetTrace()
 }
 
-// Play is all that was played.
+// Result returns everything simulated so far.
 func (p *Player) Play() Play { return Play{SetUp: p.setUp, Stops: p.stops, Trace: *p.Machine.trace} }
 
-// Leg begins a leg, with some moves.
+// StartPhase starts a new phase and applies the given moves.
 func (p *Player) Leg(title string, moves ...Move) {
 	p.Title = title
 	for _, mv := range moves {
@@ -79,19 +79,20 @@ func (p *Player) Leg(title string, moves ...Move) {
 	}
 }
 
-// Look makes sure that the leg under way is one, even if nothing was to be done in it.
+// EnsurePhaseRecorded adds an empty move if the current phase has none, so that the phase appears
+// in the result.
 func (p *Player) Look() {
 	if n := len(p.stops); n == 0 || p.stops[n-1].Title != p.Title {
 		p.Make(Move{})
 	}
 }
 
-// Make is Do on a machine that keeps a trace, and notes where the controller rests.
+// Apply calls ApplyUnrecorded and records the resulting state. The machine must keep a trace.
 func (p *Player) Make(mv Move) bool {
 	trace := p.Machine.trace
 	last, before := trace.Final().Available, len(trace.Rows)
 	rest := p.Do(mv)
-	// Pods that one pass takes may still be seen by the next.
+	// The next reconcile may still see pods that this one removed.
 	flips, had := false, last
 	for i := before; i < len(trace.Rows); i++ {
 		r := &trace.Rows[i]
@@ -107,8 +108,8 @@ func (p *Player) Make(mv Move) bool {
 	return rest
 }
 
-// Do makes a move and lets the controller come to rest, and pods that it made become ready
-// as far as the moves let them. It reports whether it came to rest.
+// ApplyUnrecorded applies a move, then reconciles and makes pods ready up to ReadyLimits until
+// nothing changes. It reports whether the controller settled.
 func (p *Player) Do(mv Move) bool {
 	m := p.Machine
 	if mv.Act == ActReady && p.Held != nil {
@@ -133,7 +134,7 @@ func (p *Player) Do(mv Move) bool {
 	return false
 }
 
-// ready lets pods become ready that are held so, and reports whether there were any.
+// ready makes pods ready up to ReadyLimits and reports whether any changed.
 func (p *Player) ready() (grown bool) {
 	for _, rs := range p.Machine.Sets() {
 		if n := min(p.Held[rs.Version], rs.Created); n > rs.Available {
@@ -144,7 +145,7 @@ func (p *Player) ready() (grown bool) {
 	return grown
 }
 
-// fill lets all pods of a version become ready together.
+// readyAll makes all pods of a version ready at once.
 func (p *Player) fill(version string) {
 	for p.Machine.Missing(version) {
 		rs, _ := p.Machine.ReplicaSet(version)
@@ -152,8 +153,8 @@ func (p *Player) fill(version string) {
 	}
 }
 
-// Grow makes one pod of a version available after the other, up to a number unless that is
-// 0. A pause of some seconds ends once no pod is missing.
+// ReadyOneByOne makes a version's pods available one at a time, up to maximum (0 for no limit).
+// Timed pauses elapse once all pods are available.
 func (p *Player) Grow(version string, most int) {
 	for range movesMax {
 		mv, ok := p.coming(version, most)
@@ -172,8 +173,9 @@ func (p *Player) coming(version string, most int) (Move, bool) {
 	return Move{Act: ActElapse, Version: version, Count: seconds}, ends
 }
 
-// Walk is Grow through analyses, through pauses without an end if they are promoted, and of
-// a stable version that dynamicStableScale lets grow again: to the end, or until a weight.
+// AdvanceSteps drives an update to its end, or until the given weight. Beyond ReadyOneByOne, it
+// completes analyses, promotes indefinite pauses if promote is set, and readies the stable pods
+// that dynamicStableScale adds back.
 func (p *Player) Walk(version string, promote bool, until *int) {
 	for m, n := p.Machine, 0; n < movesMax && (until == nil || m.Weight() < *until); n++ {
 		mv, ok := p.coming(version, 0)
@@ -193,7 +195,8 @@ func (p *Player) Walk(version string, promote bool, until *int) {
 	}
 }
 
-// Delay lets the next scale-down deadline come, and reports whether there was one.
+// ElapseScaleDownDelay advances the clock to the next scale-down deadline and reports whether there
+// was one.
 func (p *Player) Delay() bool {
 	seconds, ok := p.Machine.NextDeadline()
 	if ok {

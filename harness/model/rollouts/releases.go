@@ -8,10 +8,10 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// A Group is a range of releases whose code behaves the same, but for what patches say.
+// Group is a range of releases that behave the same, apart from releaseLine.patches.
 type Group string
 
-// The groups that code names.
+// The release groups.
 const (
 	Group17  Group = "1.7"
 	Group180 Group = "1.8.0-1.8.2"
@@ -20,17 +20,17 @@ const (
 	Group110 Group = "1.10"
 )
 
-// A line describes a group. To add one, append it here: TestEveryRuleIsRead then lists the
-// rules that places/TAG.txt has no line for.
+// releaseLine describes a Group. After you append one to releaseLines, TestEveryRuleIsRead lists
+// the rules that are missing from places/TAG.txt.
 type line struct {
 	group Group
-	// first is its oldest release, tag the one at which the places of its rules were read.
+	// first is the oldest release. tag is the release that the rules' line numbers refer to.
 	first, tag string
-	// read are the releases whose source was read, or compared with one that was.
+	// read lists the releases whose source was reviewed, directly or by comparison.
 	read []string
-	// change is what it does otherwise than the line before.
+	// change applies the differences from the previous group.
 	change func(*Rules)
-	// patches is what some of its releases do otherwise than tag.
+	// patches applies the differences between individual releases and tag.
 	patches func(r *Rules, release string)
 }
 
@@ -59,8 +59,8 @@ var lines = []line{{
 		r.AbortLadder, r.ProgressThreshold, r.PromoteAtLeast, r.AnalysisOutlivesPods = true, true, true, true
 	},
 }, {
-	// A later release may end an abort that stands still here: with dynamicStableScale and
-	// abortScaleDownDelaySeconds, upstream's main branch leads the traffic back by the stable
+	// In this group an abort can stall with dynamicStableScale and abortScaleDownDelaySeconds. A
+	// later release may fix that: upstream's main branch shifts traffic back based on the stable
 	// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
 	group: Group110, first: "v1.10.0", tag: "v1.10.1", read: []string{"v1.10.0", "v1.10.1", "v1.10.2"},
 	change: func(r *Rules) {
@@ -76,7 +76,7 @@ func Groups() (out []Group) {
 	return out
 }
 
-// index is where a group stands in lines; an unknown one is the newest.
+// index returns the group's position in releaseLines. An unknown group maps to the newest.
 func (g Group) index() (i int) {
 	for i < len(lines)-1 && lines[i].group != g {
 		i++
@@ -93,9 +93,9 @@ func RulesForGroup(group Group) (rules Rules) {
 	return rules
 }
 
-// RulesFor returns the rules of a release such as "v1.8.2". A release that nobody read gets the
-// nearest group with known false, and so does anything that is not a release (a directory
-// build), which gets the newest. A release candidate behaves as its release.
+// RulesFor returns the rules of a release such as "v1.8.2". For a release whose source was not
+// reviewed, it returns the nearest group and known is false. A non-release, such as a directory
+// build, gets the newest group. A release candidate behaves like its release.
 func RulesFor(version string) (rules Rules, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	release, _, _ := strings.Cut(semver.Canonical(v), "-")

@@ -1,16 +1,16 @@
 package rollouts
 
-// Replace puts a release with these rules in the controller's place. It takes over what
-// is stored: status, annotations of ReplicaSets and routes are all that a controller
-// knows of an update under way.
+// ReplaceController starts a controller with the given rules in place of the current one. The new
+// controller knows an update in progress only from the status, the ReplicaSet annotations and the
+// routes.
 func (m *Machine) Replace(rules Rules) {
 	m.rules, m.away = rules, false
 	m.wake("start %s", rules.Group)
 }
 
-// ForgetSteps makes the hash of the steps in the status one that the controller does not
-// compute, as another release may have written the steps otherwise: see Life.Change.
+// InvalidateStepsHash makes the stored step hash differ from the computed one, as happens when
+// another release serialized the steps differently. See UpgradeHistory.ChangeVersion.
 func (m *Machine) ForgetSteps() { m.world.Status.StepsHash = "" }
 
-// Away says that no controller runs.
+// IsControllerDown reports whether no controller runs.
 func (m *Machine) Away() bool { return m.away }

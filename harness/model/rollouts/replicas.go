@@ -2,14 +2,14 @@ package rollouts
 
 import "math"
 
-// ShareOf is the number of pods that a weight needs, rounded up.
+// ReplicasForWeight returns the number of pods that a weight needs, rounded up.
 // utils/replicaset/canary.go:388 (v1.8.2)
 func ShareOf(replicas, weight, maxWeight int) int {
 	return int(math.Ceil(float64(weight) * float64(replicas) / float64(maxWeight)))
 }
 
-// Floor applies minPodsPerReplicaSet. Zero stays zero.
-// utils/replicaset/canary.go:327 (v1.8.2), :357 (v1.10.1)
+// ApplyMinPods raises a non-zero count to minPodsPerReplicaSet. utils/replicaset/canary.go:327
+// (v1.8.2), :357 (v1.10.1)
 func (r Rules) Floor(spec Spec, count int) int {
 	if count == 0 || spec.MinPods == 0 {
 		return count
@@ -44,9 +44,9 @@ func (v View) setWeightBefore(end int) int {
 	return 0
 }
 
-// DesiredCanaryWeight is the weight that sizes the canary. It differs from
-// CurrentSetWeight only on abort with dynamicStableScale, where it is the next lower rung
-// of the setWeight steps. utils/replicaset/canary.go:512 (v1.9.2)
+// DesiredCanaryWeight returns the weight that sizes the canary. It equals CurrentSetWeight, except
+// on abort with dynamicStableScale, where it is the next lower setWeight step.
+// utils/replicaset/canary.go:512 (v1.9.2)
 func (r Rules) DesiredCanaryWeight(v View) int {
 	ladder := r.AbortLadder && v.Status.Abort && v.Spec.DynamicStableScale
 	if !ladder || v.New == nil || v.Stable == nil {
@@ -102,14 +102,13 @@ func (r Rules) replicasOrWeight(v View) (*int, int) {
 	return nil, r.DesiredCanaryWeight(v)
 }
 
-// Counts returns the wanted sizes of the canary and the stable ReplicaSet. weights is the
-// traffic as last written, nil to ignore it.
-// utils/replicaset/canary.go:341 (v1.8.2)
+// Counts returns the desired sizes of the canary and stable ReplicaSets. weights is the last
+// written traffic split, or nil to ignore it. utils/replicaset/canary.go:341 (v1.8.2)
 func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
 	replicas, most := v.Spec.Replicas, v.Spec.maxWeight()
 	fixed, weight := r.replicasOrWeight(v)
 	if fixed != nil {
-		canary = *fixed // not floored
+		canary = *fixed // minPodsPerReplicaSet does not apply
 	} else {
 		canary = r.Floor(v.Spec, ShareOf(replicas, weight, most))
 	}
@@ -126,7 +125,7 @@ func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
 	return r.Floor(v.Spec, canary), r.Floor(v.Spec, stable)
 }
 
-// counts are those of Counts, or without traffic routing of BasicCounts.
+// counts calls Counts, or BasicCounts if there is no traffic routing.
 func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	if v.Spec.basic() {
 		return r.BasicCounts(v)
@@ -134,8 +133,8 @@ func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	return r.Counts(v, weights)
 }
 
-// thresholdMet is ReplicaProgressThresholdMet: without a threshold, spec and available
-// must equal what is wanted. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
+// thresholdMet models ReplicaProgressThresholdMet. Without a threshold, both the size and the
+// available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
 func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 	t := spec.Threshold
 	if !r.ProgressThreshold || t == nil || rs == nil || t.Value < 0 {
@@ -151,8 +150,8 @@ func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 	return percent >= float64(t.Value)-1e-10
 }
 
-// AtDesired says whether the canary has the pods its step wants. The stable ReplicaSet
-// must have them created, not available. utils/replicaset/canary.go:31 (v1.8.2)
+// AtDesired reports whether the canary has the pods that its step requires. The stable pods must
+// exist, but need not be available. utils/replicaset/canary.go:31 (v1.8.2)
 func (r Rules) AtDesired(v View, weights *Weights) bool {
 	canary, stable := r.counts(v, weights)
 	if !r.thresholdMet(v.Spec, v.New, canary) {

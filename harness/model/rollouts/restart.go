@@ -1,8 +1,8 @@
 package rollouts
 
-// restart evicts pods that are older than spec.restartAt, as many at a time as maxUnavailable
-// allows and one at least, and reports whether it did. The controller takes them by their names:
-// the model knows a Rollout of one version only, whose old pods are all available.
+// restart evicts pods older than spec.restartAt and reports whether it did. It evicts up to
+// maxUnavailable pods at a time, and at least one. The real controller picks pods by name, so the
+// model supports only a Rollout with one version whose old pods are all available.
 // rollout/restart.go:88 (v1.8.2)
 func (p *pass) restart() bool {
 	w := &p.m.world

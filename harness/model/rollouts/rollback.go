@@ -8,15 +8,15 @@ type RollbackOptions struct {
 	OldStillUp bool
 	// AbortAtWeight aborts once, when the weight of v1 first reaches it.
 	AbortAtWeight *int
-	// PromoteFullBeforeFirst is promote --full before the first pod of v1 is available.
+	// PromoteFullBeforeFirst runs promote --full before the first pod of v1 is available.
 	PromoteFullBeforeFirst bool
 	// PromotePauses promotes indefinite pauses; without it the script ends there.
 	PromotePauses bool
-	// StableAvailable is how many pods of v2 are available from the rollback on, nil all.
+	// StableAvailable is how many v2 pods stay available during the rollback; nil means all.
 	StableAvailable *int
 }
 
-// Titles of the legs of a rollback.
+// Titles of the phases of a rollback.
 const (
 	LegUpgrade  = "upgrade to v2"
 	LegOldGone  = "wait for v1 to be gone"
@@ -26,9 +26,9 @@ const (
 	LegSettle   = "settle"
 )
 
-// RollbackWindow plays the rollback from v2 to v1: v1 is promoted, v2 is promoted, v1
-// goes down to 0, then v1 is applied again and its pods become available one by one.
-// The trace starts when v1 is applied again and ends when all delays are over.
+// RollbackWindow simulates a rollback from v2 to v1. It promotes v1, promotes v2, waits for v1 to
+// scale to 0, re-applies v1 and readies its pods one by one. The trace starts when v1 is re-applied
+// and ends when all delays have expired.
 func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Play {
 	p := Ramped(rules, spec)
 	p.Leg(LegUpgrade, Deploy(V2), Do(ActPromoteFull))
@@ -63,7 +63,7 @@ func RollbackWindow(rules Rules, spec Spec, opts RollbackOptions) Play {
 	return p.Play()
 }
 
-// outlast is a leg in which all delays run out.
+// elapseAllDelays adds a phase in which all scale-down delays expire.
 func (p *Player) outlast(title string) {
 	for p.Leg(title); p.Delay(); {
 	}

@@ -8,19 +8,21 @@ const (
 	// SubsetGuardNone rewrites the subsets unconditionally.
 	// rollout/trafficrouting/istio/istio.go:317 (v1.7.2)
 	SubsetGuardNone SubsetGuard = "none"
-	// SubsetGuardErrorAny fails the pass when any ReplicaSet with spec.replicas>0 is short,
-	// old ones included. rollout/trafficrouting/istio/istio.go:328 (v1.8.2)
+	// SubsetGuardErrorAny fails the reconcile if any ReplicaSet, even an old one, has unavailable
+	// pods. rollout/trafficrouting/istio/istio.go:328 (v1.8.2)
 	SubsetGuardErrorAny SubsetGuard = "errorAnyReplicaSet"
-	// SubsetGuardSkip leaves the DestinationRule alone and goes on to the weight.
+	// SubsetGuardSkip skips the DestinationRule but still sets the weight.
 	// rollout/trafficrouting/istio/istio.go:332 (v1.8.3)
 	SubsetGuardSkip SubsetGuard = "skip"
-	// SubsetGuardErrorStableCanary fails the pass when the stable or canary ReplicaSet is
-	// short; an aborted canary is exempt. rollout/trafficrouting/istio/istio.go:356 (v1.9.2)
+	// SubsetGuardErrorStableCanary fails the reconcile if the stable or canary ReplicaSet has
+	// unavailable pods. An aborted canary is exempt. rollout/trafficrouting/istio/istio.go:356
+	// (v1.9.2)
 	SubsetGuardErrorStableCanary SubsetGuard = "errorStableCanary"
 )
 
-// Rules is plain data: one field for each behaviour that differs between versions, with the
-// rule that says where it is written. Pass it by value; change a field to ask "what if".
+// Rules has one field for each behaviour that differs between controller versions. Each field's tag
+// names the Rule that locates it upstream. Pass it by value, and change a field to simulate a
+// variant.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
@@ -30,7 +32,7 @@ type Rules struct {
 	// rollout/trafficrouting.go:266 (v1.8.2); absent in v1.7.2 and in v1.8.0.
 	StableGuard bool `rule:"stableGuard"`
 
-	// StableGuardOfMaxWeight divides that share by maxTrafficWeight; before, by 100.
+	// StableGuardOfMaxWeight makes StableGuard divide by maxTrafficWeight instead of 100.
 	// rollout/trafficrouting.go:149 (v1.9.2), :145 (v1.8.2)
 	StableGuardOfMaxWeight bool `rule:"stableGuard"`
 
@@ -66,17 +68,18 @@ type Rules struct {
 	// names. rollout/replicaset.go:397 (v1.9.2)
 	SubsetReferenceKeepsPods bool `rule:"referenced"`
 
-	// CreateBeforePass creates a missing ReplicaSet before the first pass of an update;
-	// before, in its second pass. rollout/controller.go:562 (v1.8.2), rollout/sync.go:52 (v1.7.2)
+	// CreateBeforePass creates a missing ReplicaSet before an update's first reconcile. Older
+	// releases create it in the second. rollout/controller.go:562 (v1.8.2), rollout/sync.go:52
+	// (v1.7.2)
 	CreateBeforePass bool `rule:"createReplicaSet"`
 
-	// AbortDelaySyncsReplicas notes spec.replicas on an aborted ReplicaSet that is kept;
-	// before, a change of spec.replicas made every pass a scaling one until it was gone.
-	// rollout/replicaset.go:139 (v1.10.1)
+	// AbortDelaySyncsReplicas updates the desired-replicas annotation of an aborted ReplicaSet
+	// during its delay. Without it, a change of spec.replicas makes every reconcile a scaling event
+	// until that ReplicaSet is scaled down. rollout/replicaset.go:139 (v1.10.1)
 	AbortDelaySyncsReplicas bool `rule:"syncReplicasAnnotation"`
 
-	// EmptyCanaryLosesHeader removes managed routes whenever the canary has no available
-	// pod; the step that made them is over by then. rollout/trafficrouting.go:225 (v1.8.2)
+	// EmptyCanaryLosesHeader removes managed routes whenever the canary has no available pod. They
+	// are not restored, because their step has completed. rollout/trafficrouting.go:225 (v1.8.2)
 	EmptyCanaryLosesHeader bool `rule:"removeManagedRoutes"`
 
 	// OnlyRouteNeedsNoName patches the weight of a VirtualService's only route also if it
@@ -84,33 +87,33 @@ type Rules struct {
 	// rollout/trafficrouting/istio/istio.go:915 (v1.8.3)
 	OnlyRouteNeedsNoName bool `rule:"routeToPatch"`
 
-	// AnyReplicaSetScales takes the annotation of any ReplicaSet with pods for a change of
-	// spec.replicas; later, only that of the new and the stable one.
-	// rollout/sync.go:332 (v1.7.2), :330 (v1.8.2)
+	// AnyReplicaSetScales detects a scaling event from the annotation of any ReplicaSet with pods.
+	// Later releases check only the new and stable ones. rollout/sync.go:332 (v1.7.2), :330
+	// (v1.8.2)
 	AnyReplicaSetScales bool `rule:"scalingEvent"`
 
 	// ScalesPreviousCanary applies a scaling event to the canary named in the status while
 	// the ReplicaSet of a newer template does not exist yet. rollout/canary.go:444 (v1.7.2)
 	ScalesPreviousCanary bool `rule:"previousCanary"`
 
-	// FastRollback promotes as "Fast rollback" when the desired ReplicaSet is the stable one.
-	// A blue-green rollback is fast, so that it waits for nobody, when it goes to the stable
-	// or to an older ReplicaSet inside the window or its scale-down delay; before, any
-	// ReplicaSet with a scale-down deadline was, in whatever direction.
-	// rollout/sync.go:1019 and :955, rollout/bluegreen.go:114 (v1.10.1)
+	// FastRollback promotes with the reason "Fast rollback" when the desired ReplicaSet is the
+	// stable one. A blue-green rollback skips its pause if it targets the stable ReplicaSet, or an
+	// older one within rollbackWindow or its scale-down delay. Older releases skip the pause for
+	// any ReplicaSet with a scale-down deadline. rollout/sync.go:1019 and :955,
+	// rollout/bluegreen.go:114 (v1.10.1)
 	FastRollback bool `rule:"fastRollback"`
 
-	// CompletedIsNotPaused: a pause leaves the conditions of a completed update alone.
+	// CompletedIsNotPaused keeps a pause from changing the conditions of a completed update.
 	// rollout/sync.go:498 (v1.8.2)
 	CompletedIsNotPaused bool `rule:"checkPausedConditions"`
 
-	// DeadlineSparesCompleted: progressDeadlineAbort is evaluated first, and not for an
-	// update that is completed. rollout/sync.go:589 (v1.10.1)
+	// DeadlineSparesCompleted evaluates progressDeadlineAbort first, and skips it for a completed
+	// update. rollout/sync.go:589 (v1.10.1)
 	DeadlineSparesCompleted bool `rule:"progressDeadlineAbort"`
 
-	// AnalysisOutlivesPods lets an analysis before a blue-green promotion go on when the preview
-	// loses a pod; before, it was ended, and so counted as successful.
-	// rollout/analysis.go:283 (v1.9.2); from v1.8.4 on.
+	// AnalysisOutlivesPods keeps a pre-promotion analysis running when the preview loses a pod.
+	// Releases before v1.8.4 terminate it, which counts as success. rollout/analysis.go:283
+	// (v1.9.2)
 	AnalysisOutlivesPods bool `rule:"prePromotionAnalysis"`
 
 	// WindowSkipsAnalysis cancels all analysis while rolling back inside the window.

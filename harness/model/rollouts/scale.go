@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// scale is reconcileCanaryReplicaSets: the stable, then the new, then the others, and no
-// further once one changed. rollout/canary.go:433 (v1.8.2)
+// scale models reconcileCanaryReplicaSets. It handles the stable, new and old ReplicaSets in that
+// order, and stops after the first change. rollout/canary.go:433 (v1.8.2)
 func (p *pass) scale() bool {
 	p.removeDeadlines()
 	if p.scaleStable() || p.scaleNew() {
@@ -15,10 +15,10 @@ func (p *pass) scale() bool {
 	return p.scaleOthers()
 }
 
-// live is the world's ReplicaSet behind one of the view's.
+// live returns the mutable ReplicaSet that the snapshot rs was copied from.
 func (p *pass) live(rs *ReplicaSet) *ReplicaSet { return find(p.m.world.Sets, rs.Version) }
 
-// removeDeadlines forgets the scale-down of ReplicaSets that are in use again.
+// removeDeadlines cancels the scale-down of ReplicaSets that are in use again.
 // rollout/replicaset.go:100 (v1.8.2)
 func (p *pass) removeDeadlines() {
 	v := p.view()
@@ -44,15 +44,15 @@ func (p *pass) resize(rs *ReplicaSet, size int) bool {
 	return true
 }
 
-// desire is the annotation that a ReplicaSet gets with its size.
+// annotateDesiredReplicas sets the desired-replicas annotation, which accompanies every resize.
 // rollout/sync.go:371 (v1.8.2)
 func (p *pass) desire(live *ReplicaSet) {
 	replicas := p.m.spec.Replicas
 	live.Desired = &replicas
 }
 
-// scaleStable sizes by the weights of the pass before, so that the stable pods outlive
-// the traffic to them. rollout/canary.go:98 (v1.8.2)
+// scaleStable sizes the stable ReplicaSet from the previous reconcile's weights, so that traffic
+// moves away before pods are removed. rollout/canary.go:98 (v1.8.2)
 func (p *pass) scaleStable() bool {
 	v := p.view()
 	if v.Stable == nil || (v.New != nil && v.New.Version == v.Stable.Version) {
@@ -62,7 +62,7 @@ func (p *pass) scaleStable() bool {
 	return p.resize(v.Stable, stable)
 }
 
-// scaleNew is reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
+// scaleNew models reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
 func (p *pass) scaleNew() bool {
 	v := p.view()
 	if v.New == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
@@ -92,7 +92,7 @@ func (p *pass) newSize(v View) int {
 	return size
 }
 
-// delaysAbort is shouldDelayScaleDownOnAbort. rollout/replicaset.go:187 (v1.8.2)
+// delaysAbort models shouldDelayScaleDownOnAbort. rollout/replicaset.go:187 (v1.8.2)
 func (p *pass) delaysAbort(v View) bool {
 	if !p.aborted() || v.Stable == nil || v.Spec.basic() {
 		return false
@@ -101,9 +101,9 @@ func (p *pass) delaysAbort(v View) bool {
 	return !never && (!v.Spec.DynamicStableScale || set)
 }
 
-// abortDelay tells whether to keep an aborted canary as it is, or to take it down. It
-// starts the delay once the stable pods can take everything. A deadline beyond the
-// resync period is not waited for. rollout/replicaset.go:133 (v1.8.2)
+// abortDelay decides whether to keep an aborted canary or scale it down. The delay starts once the
+// stable ReplicaSet is fully available. The controller does not wait for a deadline beyond the
+// resync period. rollout/replicaset.go:133 (v1.8.2)
 func (p *pass) abortDelay(v View) (keep, down bool) {
 	rs, now := p.live(v.New), p.m.world.Now
 	if p.rules.AbortDelaySyncsReplicas && (rs.Deadline == nil || *rs.Deadline > now) {
@@ -137,7 +137,7 @@ func (p *pass) scaleOthers() bool {
 	_, unavailable := v.Spec.fences()
 	spare := total - (v.Spec.Replicas - unavailable)
 	if spare <= 0 {
-		return false // it reports no scaling, even if it removed unhealthy pods
+		return false // upstream reports no scaling, even if it removed unhealthy pods
 	}
 	for _, rs := range others {
 		if spare <= 0 {
@@ -205,7 +205,7 @@ func (p *pass) otherSize(v View, rs *ReplicaSet) int {
 	return 0
 }
 
-// referenced is isReplicaSetReferenced: something may still send traffic there.
+// referenced reports whether traffic may still reach version (isReplicaSetReferenced).
 // rollout/replicaset.go:321 (v1.8.2), :397 (v1.9.2)
 func (p *pass) referenced(version string) bool {
 	s, w := p.start.Status, p.m.world

@@ -13,7 +13,7 @@ const (
 	RoutingServices Routing = "services"
 	// RoutingSubsets names DestinationRule subsets and no Service.
 	RoutingSubsets Routing = "subsets"
-	// RoutingNone leaves the shares to the numbers of pods: the basic canary.
+	// RoutingNone is the basic canary: pod counts determine the traffic split.
 	RoutingNone Routing = "none"
 )
 
@@ -30,7 +30,7 @@ type CanaryScale struct {
 	MatchTrafficWeight bool
 }
 
-// A Step is a canary step; exactly one field is set.
+// CanaryStep is one step of the canary strategy. Exactly one field is set.
 type Step struct {
 	SetWeight      *int
 	Pause          *Pause
@@ -45,9 +45,9 @@ type Step struct {
 type HeaderRoute string
 
 const (
-	// HeaderSet makes the route.
+	// HeaderSet creates the route.
 	HeaderSet HeaderRoute = "set"
-	// HeaderRemoved removes it: a step without a match.
+	// HeaderRemoved deletes the route, as a step without a match does.
 	HeaderRemoved HeaderRoute = "removed"
 )
 
@@ -72,7 +72,7 @@ func ScaleMatchWeight() Step { return Step{SetCanaryScale: &CanaryScale{MatchTra
 // AnalysisStep returns an analysis step.
 func AnalysisStep() Step { return Step{Analysis: true} }
 
-// String writes the step as in a corpus file.
+// String formats the step in the syntax of the *.test corpus files.
 func (s Step) String() string {
 	switch {
 	case s.SetWeight != nil:
@@ -101,9 +101,9 @@ func (s Step) String() string {
 type ThresholdType string
 
 const (
-	// ThresholdPercent compares available/desired*100.
+	// ThresholdPercent is a percentage of the desired pods.
 	ThresholdPercent ThresholdType = "percent"
-	// ThresholdPods compares available, whatever is desired.
+	// ThresholdPods is an absolute number of available pods.
 	ThresholdPods ThresholdType = "pods"
 )
 
@@ -122,33 +122,33 @@ type Spec struct {
 	Routing Routing
 	// WindowRevisions is rollbackWindow.revisions; 0 means no rollbackWindow.
 	WindowRevisions int
-	// ScaleDownDelaySeconds 0 means unset, that is 30.
+	// ScaleDownDelaySeconds defaults to 30 if it is 0.
 	ScaleDownDelaySeconds int
-	// AbortScaleDownDelaySeconds nil means unset, that is 30; 0 means never.
+	// AbortScaleDownDelaySeconds defaults to 30 if it is nil. 0 means never scale down.
 	AbortScaleDownDelaySeconds *int
 	DynamicStableScale         bool
-	// MaxTrafficWeight 0 means unset, that is 100. Istio allows nothing else.
+	// MaxTrafficWeight defaults to 100 if it is 0. Istio supports only 100.
 	MaxTrafficWeight int
 	Threshold        *Threshold
-	// RoutesOmitted is a Rollout that names no route of its VirtualService, which has one,
-	// with a name.
+	// RoutesOmitted is true if the Rollout lists no routes and its VirtualService has one named
+	// route.
 	RoutesOmitted bool
-	// SecondService is a Rollout with a second VirtualService like the first.
+	// SecondService is true if the Rollout has a second, identical VirtualService.
 	SecondService bool
 	// PingPong lets the two Services change roles with each promotion.
 	PingPong bool
-	// BlueGreen is the blue-green strategy, nil for the canary. Steps, routing and what
-	// else is the canary's mean nothing then.
+	// BlueGreen selects the blue-green strategy; nil means canary. If it is set, the canary fields
+	// are ignored.
 	BlueGreen *BlueGreen
-	// ProgressDeadlineSeconds 0 means unset, that is 600.
+	// ProgressDeadlineSeconds defaults to 600 if it is 0.
 	ProgressDeadlineSeconds int
 	ProgressDeadlineAbort   bool
-	// MaxSurge and MaxUnavailable in pods; nil means unset, that is 25 %.
+	// MaxSurge and MaxUnavailable are in pods. They default to 25 % if nil.
 	MaxSurge, MaxUnavailable *int
 }
 
-// BlueGreen is what a blue-green Rollout has beside the fields that both strategies know.
-// An active and a preview Service are always named.
+// BlueGreen holds the fields specific to the blue-green strategy. The model assumes both an active
+// and a preview Service.
 type BlueGreen struct {
 	// PreviewReplicas is previewReplicaCount, nil for unset.
 	PreviewReplicas *int
@@ -161,10 +161,11 @@ type BlueGreen struct {
 	AutoPromotionSeconds int
 }
 
-// pauses is needsBlueGreenControllerPause. rollout/bluegreen.go:189 (v1.8.2)
+// pauses models needsBlueGreenControllerPause. rollout/bluegreen.go:189 (v1.8.2)
 func (b BlueGreen) pauses() bool { return b.Approval || b.AutoPromotionSeconds > 0 }
 
-// utils/defaults/defaults.go:28, :30 and :32, controller/controller.go:65 (v1.8.2)
+// Upstream defaults, in seconds. utils/defaults/defaults.go:28, :30 and :32,
+// controller/controller.go:65 (v1.8.2)
 const (
 	defaultScaleDownDelay = 30
 	defaultResync         = 900
@@ -192,9 +193,8 @@ func (s Spec) scaleDownDelay() int {
 	return s.ScaleDownDelaySeconds
 }
 
-// abortDelay mirrors GetAbortScaleDownDelaySecondsOrDefault: never is "leave the canary
-// up" and set tells whether the user wrote the field.
-// utils/defaults/defaults.go:208 (v1.8.2)
+// abortDelay models GetAbortScaleDownDelaySecondsOrDefault. never means that the canary stays up,
+// and set that the user specified the field. utils/defaults/defaults.go:208 (v1.8.2)
 func (s Spec) abortDelay() (seconds int, never, set bool) {
 	switch d := s.AbortScaleDownDelaySeconds; {
 	case d == nil:
@@ -216,7 +216,7 @@ func (s Spec) LastWeight() int {
 	return 0
 }
 
-// StepsString writes the steps as in a corpus file.
+// StepsString formats the steps in the syntax of the *.test corpus files.
 func (s Spec) StepsString() string {
 	if len(s.Steps) == 0 {
 		return "none"

@@ -21,19 +21,19 @@ type Status struct {
 	PausedAt        int     `json:"pausedAt,omitempty"`
 	HasWeights      bool    `json:"hasWeights,omitempty"`
 	Weights         Weights `json:"weights,omitzero"`
-	// Active and Preview are the selectors as a blue-green status has them.
+	// Active and Preview are the selectors recorded in status.blueGreen.
 	Active  string `json:"active,omitempty"`
 	Preview string `json:"preview,omitempty"`
 	// CheckPoint is status.blueGreen.scaleUpPreviewCheckPoint: the preview was approved
 	// and may have all of its pods.
 	CheckPoint bool     `json:"checkPoint,omitempty"`
 	Progress   Progress `json:"progress,omitzero"`
-	// Healthy is the condition of that name.
+	// Healthy is the value of the Healthy condition.
 	Healthy bool   `json:"healthy,omitempty"`
 	Counts  Counts `json:"counts,omitzero"`
 }
 
-// FullyPromoted says whether the wanted ReplicaSet is the stable one.
+// FullyPromoted reports whether the desired ReplicaSet is the stable one.
 // utils/rollout/rolloututil.go:19 (v1.8.2)
 func (s Status) FullyPromoted() bool { return s.Stable == s.Current }
 
@@ -65,7 +65,7 @@ type ReplicaSet struct {
 func (rs ReplicaSet) size() int      { return rs.Size }
 func (rs ReplicaSet) available() int { return rs.Available }
 
-// same says whether two are equal, whatever their numbers stand in.
+// same reports whether two ReplicaSets are equal, comparing pointer fields by value.
 func (rs ReplicaSet) same(other ReplicaSet) bool {
 	if !equal(rs.Deadline, other.Deadline) || !equal(rs.Desired, other.Desired) {
 		return false
@@ -76,13 +76,12 @@ func (rs ReplicaSet) same(other ReplicaSet) bool {
 
 func equal(a, b *int) bool { return a == b || a != nil && b != nil && *a == *b }
 
-// fullyAvailable is IsReplicaSetAvailable.
-// utils/replicaset/replicaset.go:640 (v1.8.2)
+// fullyAvailable models IsReplicaSetAvailable. utils/replicaset/replicaset.go:640 (v1.8.2)
 func (rs ReplicaSet) fullyAvailable() bool {
 	return rs.Size != 0 && rs.Available != 0 && rs.Size <= rs.Available
 }
 
-// The phases of a Rollout, as status.phase has them.
+// The values of a Rollout's status.phase.
 const (
 	PhaseDegraded    = "Degraded"
 	PhasePaused      = "Paused"
@@ -90,7 +89,7 @@ const (
 	PhaseHealthy     = "Healthy"
 )
 
-// phase is CalculateRolloutPhase. utils/rollout/rolloututil.go:91 (v1.8.2)
+// phase models CalculateRolloutPhase. utils/rollout/rolloututil.go:91 (v1.8.2)
 func (m *Machine) phase() string {
 	s, available, created := m.world.Status, 0, 0
 	for _, rs := range m.world.Sets {
@@ -113,15 +112,15 @@ func (m *Machine) phase() string {
 	return PhaseHealthy
 }
 
-// A View is all that the formulas read: one pass's copy of the world.
+// View is the snapshot from which one reconcile computes weights and sizes.
 type View struct {
 	Spec   Spec
 	Status Status
 	// New and Stable are nil when there is no such ReplicaSet. They may be the same.
 	New, Stable *ReplicaSet
-	// Others are all others.
+	// Others holds the ReplicaSets that are neither new nor stable.
 	Others []ReplicaSet
-	// Aborted is status.abort unless this pass removed it already.
+	// Aborted is status.abort, unless this reconcile has already cleared it.
 	// rollout/controller.go:572 (v1.8.2)
 	Aborted bool
 }

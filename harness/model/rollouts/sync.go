@@ -2,8 +2,8 @@ package rollouts
 
 import "fmt"
 
-// resetStatus is the whole first pass after a change of template or steps.
-// rollout/canary.go:372 (v1.8.2)
+// resetStatus models the first reconcile after the template or the steps change, which does nothing
+// else. rollout/canary.go:372 (v1.8.2)
 func (p *pass) resetStatus() {
 	s, v := &p.newStatus, p.view()
 	s.Current, s.StepsHash = p.start.Template, p.m.steps
@@ -25,8 +25,8 @@ func (p *pass) resetStatus() {
 	p.patch()
 }
 
-// syncStatus is syncRolloutStatusCanary. In the window it clears pauses, undoes an abort
-// and moves the index to the end, every pass. rollout/canary.go:390 (v1.8.2)
+// syncStatus models syncRolloutStatusCanary. Within rollbackWindow, every reconcile clears pauses
+// and aborts and moves the step index to the end. rollout/canary.go:390 (v1.8.2)
 func (p *pass) syncStatus() {
 	s, v := &p.newStatus, p.view()
 	s.Current = p.start.Template
@@ -51,7 +51,8 @@ func (p *pass) syncStatus() {
 		return
 	}
 	if step := v.step(); step != nil && p.stepDone(v, step) {
-		// In the window this can reach n+1: the step was read before the index moved.
+		// Within rollbackWindow the index can reach n+1, because the step was read before the index
+		// moved.
 		s.Index++
 		p.endPause = true
 		p.m.world.Run = ""
@@ -60,8 +61,9 @@ func (p *pass) syncStatus() {
 	p.patch()
 }
 
-// promoteReason is shouldFullPromote; "" means not yet. It reads the index of the status,
-// not the one that the window moved in this pass. rollout/sync.go:937 (v1.8.2)
+// promoteReason returns the reason to promote, or "" if it is too early (shouldFullPromote). It
+// reads the stored step index, not the one that this reconcile advanced. rollout/sync.go:937
+// (v1.8.2)
 func (p *pass) promoteReason(v View) string {
 	if v.Stable == nil {
 		return "Initial deploy"
@@ -89,7 +91,7 @@ func (r Rules) enoughToPromote(v View) bool {
 	return v.New.Available >= v.Spec.Replicas || r.thresholdMet(v.Spec, v.New, v.Spec.Replicas)
 }
 
-// promote makes the wanted ReplicaSet the stable one. rollout/sync.go:1003 (v1.8.2)
+// promote marks the desired ReplicaSet as stable. rollout/sync.go:1003 (v1.8.2)
 func (p *pass) promote(reason string) {
 	s := &p.newStatus
 	p.clearPause, p.removeAbort = true, true
@@ -101,7 +103,7 @@ func (p *pass) promote(reason string) {
 	}
 }
 
-// stepDone is completedCurrentCanaryStep. rollout/canary.go:319 (v1.8.2)
+// stepDone models completedCurrentCanaryStep. rollout/canary.go:319 (v1.8.2)
 func (p *pass) stepDone(v View, step *Step) bool {
 	switch {
 	case step.Pause != nil:
@@ -114,7 +116,7 @@ func (p *pass) stepDone(v View, step *Step) bool {
 	return step.Header != ""
 }
 
-// pauseDone: a human removed the pause condition, or its time is over.
+// pauseDone reports whether the user removed the pause condition or the pause expired.
 // rollout/pause.go:185 (v1.8.2)
 func (p *pass) pauseDone(v View, pause *Pause) bool {
 	if v.Status.ControllerPause && !v.Status.Paused {
@@ -134,7 +136,8 @@ func (p *pass) pause() {
 	p.addPause = true
 }
 
-// patch is persistRolloutStatus with CalculatePauseStatus. rollout/pause.go:59 (v1.8.2)
+// patch stores the new status (persistRolloutStatus, CalculatePauseStatus). rollout/pause.go:59
+// (v1.8.2)
 func (p *pass) patch() {
 	s, was := &p.newStatus, p.start.Status
 	p.conditions(s, was)
@@ -155,8 +158,8 @@ func (p *pass) patch() {
 	p.m.world.Status = *s
 }
 
-// patchScaled ends syncReplicasOnly, which begins with a copy of the status where other
-// passes begin with none: it does not forget a promote that has yet to be answered.
+// patchScaled stores the status after a scaling event. Upstream's syncReplicasOnly starts from a
+// copy of the status instead of an empty one, so it preserves a pending promote.
 func (p *pass) patchScaled() {
 	p.patch()
 	if was := p.start.Status; was.ControllerPause && !was.Paused {

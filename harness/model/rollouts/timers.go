@@ -1,6 +1,6 @@
 package rollouts
 
-// timedPause is the pause with an end that the Rollout is in, nil if it is in none.
+// timedPause returns the current pause step if it has a duration, and nil otherwise.
 func (m *Machine) timedPause() *Pause {
 	s := m.Status()
 	if !s.Paused || s.Index >= len(m.spec.Steps) {
@@ -13,8 +13,8 @@ func (m *Machine) timedPause() *Pause {
 	return pause
 }
 
-// NextPause is how many seconds from now the pause ends that the Rollout is in, and whether
-// it ends by itself. At rest one that is over goes on because each pass fails.
+// NextPause returns the seconds until the current pause ends, or false if it will not end by
+// itself. In steady state, an expired pause persists only because every reconcile fails.
 func (m *Machine) NextPause() (seconds int, ok bool) {
 	s, b := m.Status(), m.spec.BlueGreen
 	pause := m.timedPause()
@@ -28,14 +28,14 @@ func (m *Machine) NextPause() (seconds int, ok bool) {
 	return left, left > 0
 }
 
-// Missing says whether the version wants pods that are not available.
+// HasUnavailablePods reports whether a version has fewer available pods than desired.
 func (m *Machine) Missing(version string) bool {
 	rs, ok := m.ReplicaSet(version)
 	return ok && rs.Available < rs.Size
 }
 
-// NextDeadline is how many seconds from now the next scale-down deadline is over, and
-// whether there is one of a ReplicaSet with pods.
+// NextDeadline returns the seconds until the next scale-down deadline of a ReplicaSet with pods, or
+// false if there is none.
 func (m *Machine) NextDeadline() (seconds int, ok bool) {
 	for _, rs := range m.world.Sets {
 		if rs.Deadline == nil || rs.Size == 0 || *rs.Deadline <= m.world.Now {

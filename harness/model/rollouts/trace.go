@@ -6,29 +6,28 @@ import (
 	"strings"
 )
 
-// A Row is one reconcile pass.
+// Row is the state after one reconcile.
 type Row struct {
-	// Move is what woke the pass: a move of the environment, or "own write" when the
-	// controller's own change did.
+	// Move is what triggered the reconcile: an external move, or OwnWrite.
 	Move string
 	Pass int
 	At   int // seconds
-	// Weight is the canary weight of the VirtualService after the pass.
+	// Weight is the canary weight of the VirtualService.
 	Weight int
-	// Noted is what status.canary.weights says of it.
+	// StatusWeight is the canary weight in status.canary.weights.
 	Noted int
-	// Second is that of the second VirtualService, Header whether they have the managed
-	// route of a setHeaderRoute step.
+	// SecondWeight is the canary weight of the second VirtualService. Header is true if the managed
+	// route of a setHeaderRoute step exists.
 	Second int
 	Header bool
-	// Size is spec.replicas by version after the pass.
+	// Size is each ReplicaSet's spec.replicas, by version.
 	Size map[string]int
 	// Replicas is spec.replicas of the Rollout.
 	Replicas int
-	// WeightFirst is set where the pass wrote the weight before the subsets.
+	// WeightFirst is true if the weight was written before the subsets.
 	WeightFirst bool
-	// SizeAtWeight is spec.replicas by version when the weight was written: routing
-	// comes before scaling in a pass.
+	// SizeAtWeight is Size at the moment the weight was written. A reconcile updates routing before
+	// it scales.
 	SizeAtWeight map[string]int
 	Available    map[string]int
 	Index        int
@@ -36,7 +35,8 @@ type Row struct {
 	Current      string
 	Abort        bool
 	Paused       bool
-	// Analysing: an analysis runs. Restarting: pods are older than spec.restartAt.
+	// Analysing is true while an analysis runs. Restarting is true while pods are older than
+	// spec.restartAt.
 	Analysing, Restarting bool
 	// Phase is status.phase.
 	Phase string
@@ -46,32 +46,35 @@ type Row struct {
 	Subsets       Subsets
 	// Active and Preview are the selectors of a blue-green Rollout.
 	Active, Preview string
-	// Branch chose Want; see Decision. It is empty in a pass that only reset the status.
+	// Branch is the Decision branch that chose DesiredWeight. It is empty if the reconcile only
+	// reset the status.
 	Branch string
 	Want   int
 	Basis  Basis
-	// Held tells what kept Want from being written: "G" the stable guard, "I" the subset
-	// guard. With "I" and the rule SubsetGuardSkip only the DestinationRule is held.
+	// BlockedBy names the check that kept DesiredWeight from being written: "G" for
+	// Rules.StableGuard, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only the
+	// DestinationRule.
 	Held      string
 	HeldBasis Basis
 	Events    []string
-	// Err ended the pass: nothing was scaled and the status was not patched.
+	// Err is the error that ended the reconcile before scaling and the status patch.
 	Err string
 }
 
-// A Trace is the passes since its Start.
+// Trace lists the reconciles that follow the state in Start.
 type Trace struct {
 	Rules Rules
 	Spec  Spec
 	Start Row
 	Rows  []Row
-	// Invalid says why a script could not be set up; then there are no rows.
+	// Invalid is the reason why the script could not be set up. If it is set, there are no rows.
 	Invalid string
 }
 
 func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
 
-// Sequence is a number of each row as a watch sees it: from the start, without repeats.
+// Sequence maps the start state and each row to a value and drops consecutive repeats, as a watch
+// would.
 func (t Trace) Sequence(of func(Row) int) []int {
 	out := []int{of(t.Start)}
 	for i := range t.Rows {
@@ -82,17 +85,17 @@ func (t Trace) Sequence(of func(Row) int) []int {
 	return out
 }
 
-// WeightSequence is the weights.
+// WeightSequence returns the successive canary weights.
 func (t Trace) WeightSequence() []int { return t.Sequence(func(r Row) int { return r.Weight }) }
 
-// SizeSequence is spec.replicas of a version.
+// SizeSequence returns the successive values of a version's spec.replicas.
 func (t Trace) SizeSequence(version string) []int {
 	return t.Sequence(func(r Row) int { return r.Size[version] })
 }
 
-// MaxWeightWhile is the largest weight on a version's canary while fewer than
-// availableBelow of its pods were available, with its available pods and its size at the
-// moment that weight was first written. All are 0 when there was no such moment.
+// MaxWeightWhile returns the highest canary weight that version had while fewer than availableBelow
+// of its pods were available. It also returns the available pods and the size when that weight was
+// first written. All are 0 if that never happened.
 func (t Trace) MaxWeightWhile(version string, availableBelow int) (weight, availableAtFirst, sizeAtFirst int) {
 	before := t.Start.Weight
 	for _, r := range t.Rows {
@@ -110,7 +113,7 @@ func (t Trace) MaxWeightWhile(version string, availableBelow int) (weight, avail
 	return weight, availableAtFirst, sizeAtFirst
 }
 
-// Completed is the reason in the last event RolloutCompleted, if there was one.
+// Completed returns the message of the last RolloutCompleted event, if any.
 func (t Trace) Completed() (reason string, ok bool) {
 	for _, r := range t.Rows {
 		for _, e := range r.Events {
@@ -122,7 +125,7 @@ func (t Trace) Completed() (reason string, ok bool) {
 	return reason, ok
 }
 
-// Final is the last row, or the start when no pass was made.
+// Final returns the last row, or Start if there are no rows.
 func (t Trace) Final() Row {
 	if len(t.Rows) == 0 {
 		return t.Start
@@ -143,13 +146,13 @@ func (t Trace) Count(reason string) int {
 	return n
 }
 
-// Restless says that the controller goes on for ever: its last pass left everything as
-// it was, and yet wrote, which wakes the next one. An aborted canary that has pods and a
-// Service of its own is such a case: each pass points the Service at the canary and back
-// (rollout/service.go:281, rollout/trafficrouting.go:206, v1.8.2).
+// IsHotLooping reports whether the controller reconciles forever: its last reconcile wrote without
+// changing the state, which triggers the next. For example, with an aborted canary that still has
+// pods, each reconcile points the canary Service at the canary and back (rollout/service.go:281,
+// rollout/trafficrouting.go:206, v1.8.2).
 func (t Trace) Restless() bool { return t.Final().HasEvent(EventSwitch) }
 
-// Errors are the distinct errors of passes.
+// Errors returns the distinct reconcile errors.
 func (t Trace) Errors() []string {
 	var out []string
 	for _, r := range t.Rows {
@@ -160,10 +163,10 @@ func (t Trace) Errors() []string {
 	return out
 }
 
-// Pods are those that all versions together are wanted to have.
+// Pods returns the desired pods of all versions.
 func (r Row) Pods() int { return sum(r.Size) }
 
-// Serving are those of them that are available.
+// Serving returns the available pods of all versions.
 func (r Row) Serving() int { return sum(r.Available) }
 
 func sum(byVersion map[string]int) (total int) {
@@ -173,14 +176,14 @@ func sum(byVersion map[string]int) (total int) {
 	return total
 }
 
-// HasEvent says whether the pass sent an event with that reason.
+// HasEvent reports whether the reconcile emitted an event with the given reason.
 func (r Row) HasEvent(reason string) bool {
 	return slices.ContainsFunc(r.Events, func(e string) bool {
 		return e == reason || strings.HasPrefix(e, reason+": ")
 	})
 }
 
-// String is one line for people.
+// String formats the row as one line.
 func (r Row) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%3d %-16s weight=%-3d want=%-3d branch=%-2s%-1s index=%d stable=%s current=%s",
@@ -205,7 +208,7 @@ func (r Row) String() string {
 	return b.String()
 }
 
-// String is a line a pass.
+// String formats the trace with one line per reconcile.
 func (t Trace) String() string {
 	if t.Invalid != "" {
 		return "invalid: " + t.Invalid + "\n"
@@ -218,5 +221,5 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// OwnWrite is the Move of a pass that the one before has woken.
+// OwnWrite is the Row.Move of a reconcile triggered by the controller's own write.
 const OwnWrite = "own write"

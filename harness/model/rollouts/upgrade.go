@@ -2,33 +2,34 @@ package rollouts
 
 import "slices"
 
-// Member is what of a Rollout decides over what another version of the controller
-// does to it that finds it as it is.
+// UpgradeTraits holds the properties of a Rollout that determine how a controller upgrade affects
+// it.
 type Member struct {
-	// AntiAffinity is the strategy's: none, "preferred" or "required".
+	// AntiAffinity is the strategy's antiAffinity setting: none, "preferred" or "required".
 	AntiAffinity AntiAffinity `json:"antiAffinity,omitempty"`
-	// OwnPodAntiAffinity: the template has a podAntiAffinity of its own.
+	// OwnPodAntiAffinity is true if the pod template has its own podAntiAffinity.
 	OwnPodAntiAffinity bool `json:"ownPodAntiAffinity,omitempty"`
-	// BareAnalysis: an analysis step of the manifest is written without
-	// analysisRunMetadata, or with clusterScope: false.
+	// BareAnalysis is true if an analysis step in the manifest omits analysisRunMetadata or sets
+	// clusterScope: false.
 	BareAnalysis bool `json:"bareAnalysis,omitempty"`
-	// Reapplied: the manifest was applied again after the controller last wrote the spec.
+	// Reapplied is true if the manifest was applied again after the controller last wrote the spec.
 	Reapplied bool `json:"reapplied,omitempty"`
-	// Updated: its present ReplicaSet was made by an update, not by the first deployment.
+	// Updated is true if an update, not the first deployment, created the current ReplicaSet.
 	Updated bool `json:"updated,omitempty"`
-	// Pauses: an update of it stops until somebody promotes it.
+	// Pauses is true if updates wait for a manual promotion.
 	Pauses bool `json:"pauses,omitempty"`
-	// Paused: it stands in the middle of an update.
+	// Paused is true if the Rollout is paused in the middle of an update.
 	Paused bool `json:"paused,omitempty"`
-	// Edited: the template of its present ReplicaSet was changed by somebody else.
+	// Edited is true if another client changed the current ReplicaSet's template.
 	Edited bool `json:"edited,omitempty"`
-	// Twin: an older ReplicaSet of it has the same template.
+	// Twin is true if an older ReplicaSet has the same template.
 	Twin bool `json:"twin,omitempty"`
-	// FullName: it names a VirtualService as DNS does a Service, name.namespace.svc.cluster.local.
+	// FullName is true if the Rollout refers to a VirtualService as
+	// name.namespace.svc.cluster.local.
 	FullName bool `json:"fullName,omitempty"`
 }
 
-// AntiAffinity is the rule that a strategy has the controller put into templates.
+// AntiAffinity is the kind of anti-affinity rule that the controller injects into pod templates.
 type AntiAffinity string
 
 // The anti-affinities of a strategy.
@@ -42,30 +43,31 @@ const (
 type Effect string
 
 const (
-	// Untouched: nothing but its status may be written.
+	// Untouched means that at most the status is written.
 	Untouched Effect = "untouched"
-	// Rewritten: the template of its ReplicaSet is written anew; no pod is made or ended.
+	// Rewritten means that the ReplicaSet's template changes, but no pod is created or deleted.
 	Rewritten Effect = "rewritten"
-	// Restarted: the update begins again with its first step, with the same ReplicaSets.
+	// Restarted means that the update returns to its first step, with the same ReplicaSets.
 	Restarted Effect = "restarted"
-	// Redeployed: there is a new revision with a new ReplicaSet of the same template.
+	// Redeployed means that a new revision gets a new ReplicaSet with the same template.
 	Redeployed Effect = "redeployed"
-	// Reverted: there is a new revision with an older ReplicaSet.
+	// Reverted means that a new revision reuses an older ReplicaSet.
 	Reverted Effect = "reverted"
-	// Degraded: its spec is invalid from now on, so it is neither updated nor scaled. Recovered: it is no more.
+	// Degraded means that the spec becomes invalid, so the Rollout is neither updated nor scaled.
+	// Recovered means that it becomes valid again.
 	Degraded  Effect = "degraded"
 	Recovered Effect = "recovered"
 )
 
-// Cause is an effect with its reason.
+// UpgradeOutcome is an Effect with its explanation.
 type Cause struct {
 	Effect Effect
-	// Why is a sentence, empty for Untouched.
+	// Why explains the effect in one sentence. It is empty for Untouched.
 	Why   string
 	Basis []Basis
 }
 
-// serialization is how a group's release writes what it hashes.
+// serialization describes how a release serializes the objects that it hashes.
 type serialization struct {
 	// nullTime: a template's metadata has a creationTimestamp that is null.
 	// k8s.io/apimachinery pkg/apis/meta/v1/types.go:188, v0.29.3 and v0.34.1
@@ -80,32 +82,32 @@ func (g Group) serialization() serialization {
 	return serialization{nullTime: old, filled: old}
 }
 
-// Life is a Rollout over several changes of the controller's version.
+// UpgradeHistory tracks one Rollout across several controller version changes.
 type Life struct {
 	Member
 	at Group
-	// label is how the hash in its present ReplicaSet's label was written; nil: it is
-	// that of another template.
+	// label is the serialization behind the current ReplicaSet's hash label, or nil if the hash
+	// belongs to another template.
 	label *serialization
-	// older is how that of an older ReplicaSet with the Rollout's template was; nil:
-	// there is none. olderStable: that one is the stable one.
+	// older is the serialization of an older ReplicaSet with the Rollout's template, or nil if
+	// there is none. olderStable is true if that ReplicaSet is the stable one.
 	older       *serialization
 	olderStable bool
-	// excludes: the ReplicaSet's injected rule names the stable hash.
+	// excludes is true if the ReplicaSet's injected anti-affinity names the stable hash.
 	excludes bool
-	// bare: the analysis steps are stored as BareAnalysis says.
+	// bare is true if the analysis steps are stored in the form that BareAnalysis describes.
 	bare bool
 }
 
-// NewLife is a Rollout that came to be under a group's release. That writes the
-// whole spec with each new revision (rollout/sync.go:119, v1.8.3), and so what the
-// manifest leaves out.
+// NewUpgradeHistory starts the history of a Rollout created under the given group. The controller
+// writes the whole spec with each new revision, including fields that the manifest omits
+// (rollout/sync.go:119, v1.8.3).
 func NewLife(m Member, at Group) Life {
 	written := at.serialization()
 	return Life{Member: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled), excludes: m.Paused}
 }
 
-// Change puts another release in the controller's place, and says what it does.
+// ChangeVersion switches the controller to another release and returns the effect on the Rollout.
 func (l Life) Change(to Group) (Life, Cause) {
 	from, next := l.at.serialization(), to.serialization()
 	was, c := l.Invalid(), Cause{Effect: Untouched}
@@ -130,7 +132,8 @@ func (l Life) Change(to Group) (Life, Cause) {
 		c = Cause{Redeployed, "the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's", to.basisOf(RuleHash, RuleFindEqual)}
 	case l.lost():
 		c = Cause{Redeployed, "the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have", to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
-	case l.AntiAffinity != AntiAffinityNone && l.Updated && !l.excludes: // a preferred one comes here where it is not lost
+	// includes a preferred rule for which templateDiffers is false
+	case l.AntiAffinity != AntiAffinityNone && l.Updated && !l.excludes:
 		c = Cause{Rewritten, "the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods", to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
 		l.excludes = true
 	}
@@ -146,18 +149,18 @@ func (l Life) Change(to Group) (Life, Cause) {
 	return l, c
 }
 
-// Invalid says whether the release that runs refuses the Rollout's spec.
+// Invalid reports whether the running release rejects the Rollout's spec.
 func (l Life) Invalid() bool {
 	return l.FullName && slices.Index(Groups(), l.at) >= slices.Index(Groups(), Group110)
 }
 
-// lost says whether the ReplicaSet's template, without the injected rule, differs
-// from the Rollout's.
+// templateDiffers reports whether the ReplicaSet's template, without the injected anti-affinity,
+// differs from the Rollout's.
 func (l Life) lost() bool {
 	return l.AntiAffinity == AntiAffinityPreferred && l.Updated && !l.OwnPodAntiAffinity
 }
 
-// Reapply applies the manifest once more: what it leaves out is then not stored.
+// Reapply applies the manifest again, which removes the stored fields that it omits.
 func (l Life) Reapply() (Life, Cause) {
 	was := l.bare
 	l.bare = l.BareAnalysis
@@ -175,8 +178,8 @@ func (g Group) basisOf(rules ...Rule) []Basis {
 	return out
 }
 
-// UnchangedBasis is why an untouched Rollout is: its ReplicaSet is found by its
-// hash or, where another release computes another one, by its template.
+// UnchangedBasis returns the source locations that explain why an upgrade leaves a Rollout
+// untouched. The controller finds the ReplicaSet by hash or, if the hash changed, by template.
 func (g Group) UnchangedBasis() []Basis {
 	return g.basisOf(RuleFindByHash, RuleFindEqual, RuleStepHash)
 }

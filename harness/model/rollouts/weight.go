@@ -1,16 +1,16 @@
 package rollouts
 
-// A Decision is the canary weight that a pass wants and the branch that chose it.
+// Decision is the desired canary weight of one reconcile and the code branch that chose it.
 //
 //	A   rolling back to stable with dynamicStableScale
 //	B   fully promoted
 //	C   aborted
 //	D   canary has no available pod
 //	E   promote --full
-//	F1  canary not at its size: weight of the step before
-//	F2  canary at its size: weight of the step
-//	F3  canary at its size and no step left: all
-//	N   no steps: nothing until promotion
+//	F1  canary below its desired size: weight of the previous step
+//	F2  canary at its desired size: weight of the current step
+//	F3  canary at its desired size after the last step: full weight
+//	N   no steps: weight 0 until promotion
 type Decision struct {
 	Branch string
 	Want   int
@@ -19,8 +19,8 @@ type Decision struct {
 	Panics bool
 }
 
-// Decide is the weight decision of reconcileTrafficRouting, in its order.
-// rollout/trafficrouting.go:156 (v1.8.2)
+// Decide chooses the canary weight as reconcileTrafficRouting does. rollout/trafficrouting.go:156
+// (v1.8.2)
 func (r Rules) Decide(v View) Decision {
 	d := r.decide(v)
 	d.Basis = r.Group.Basis(ruleOf(d.Branch))
@@ -70,15 +70,14 @@ func promoteFullWeight(v View) Decision {
 	return d
 }
 
-// rollingBackToStable is isDynamicallyRollingBackToStable.
-// rollout/canary.go:259 (v1.8.2)
+// rollingBackToStable models isDynamicallyRollingBackToStable. rollout/canary.go:259 (v1.8.2)
 func (v View) rollingBackToStable() bool {
 	return v.Status.FullyPromoted() && v.Spec.DynamicStableScale && v.Status.HasWeights &&
 		v.New != nil && v.Status.Weights.CanaryVersion != v.New.Version &&
 		v.New.Available < v.Spec.Replicas
 }
 
-// onAbort is calculateDesiredWeightOnAbortOrStableRollback.
+// onAbort models calculateDesiredWeightOnAbortOrStableRollback.
 func (r Rules) onAbort(v View, branch string) Decision {
 	d := Decision{Branch: branch}
 	if !v.Spec.DynamicStableScale {
@@ -102,8 +101,8 @@ func (r Rules) onAbort(v View, branch string) Decision {
 	return d
 }
 
-// ladderWeight keeps the weight until the stable pods for the next lower rung are there.
-// rollout/trafficrouting.go:360 (v1.9.2)
+// ladderWeight keeps the weight until enough stable pods are available for the next lower setWeight
+// step. rollout/trafficrouting.go:360 (v1.9.2)
 func (r Rules) ladderWeight(v View, unserved, served int) int {
 	if v.New == nil {
 		return 0
@@ -122,8 +121,8 @@ func (r Rules) ladderWeight(v View, unserved, served int) int {
 	return min(rung, now)
 }
 
-// StableNeeds is the number of available stable pods that branch G asks for before a
-// canary weight is applied, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
+// RequiredStablePods returns how many stable pods must be available before the controller applies a
+// canary weight, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
 func (r Rules) StableNeeds(spec Spec, want int) int {
 	if !r.StableGuard {
 		return 0
@@ -135,7 +134,8 @@ func (r Rules) StableNeeds(spec Spec, want int) int {
 	return (spec.maxWeight() - want) * spec.Replicas / divisor
 }
 
-// stableReady is branch G: false leaves all routing as it is, without an error.
+// stableReady reports whether enough stable pods are available (branch G). If not, the controller
+// skips routing without an error.
 func (r Rules) stableReady(v View, want int) bool {
 	if !r.StableGuard {
 		return true
@@ -150,16 +150,16 @@ func (r Rules) stableReady(v View, want int) bool {
 	return r.ProgressThreshold && r.thresholdMet(v.Spec, v.Stable, needs)
 }
 
-// A SubsetDecision is what branch I does with the DestinationRule.
+// SubsetDecision is whether a reconcile may update the DestinationRule (branch I).
 type SubsetDecision struct {
 	Write bool
-	// Blocking is the ReplicaSet whose missing pods hold the subsets back.
+	// Blocking is the ReplicaSet whose unavailable pods block the update.
 	Blocking string
-	// Fails ends the pass before scaling and before the status patch.
+	// Fails is true if the reconcile ends before scaling and before the status patch.
 	Fails bool
 }
 
-// DecideSubsets is the guard in Istio's UpdateHash.
+// DecideSubsets models the availability check in the Istio router's UpdateHash.
 // rollout/trafficrouting/istio/istio.go:323 (v1.8.2)
 func (r Rules) DecideSubsets(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
 	if v.Spec.Routing != RoutingSubsets || r.SubsetGuard == SubsetGuardNone {
@@ -182,8 +182,8 @@ func (r Rules) DecideSubsets(v View, sets []ReplicaSet, canary, stable string) S
 	return SubsetDecision{Write: true}
 }
 
-// rollingBackTo asks rollingBackToStable about a ReplicaSet, as
-// AbortOrDynamicRollbackToStable does. utils/rollout/rolloututil.go:50 (v1.9.2)
+// rollingBackTo evaluates rollingBackToStable for rs, as AbortOrDynamicRollbackToStable does.
+// utils/rollout/rolloututil.go:50 (v1.9.2)
 func (v View) rollingBackTo(rs *ReplicaSet) bool {
 	if rs == nil {
 		return false

@@ -1,9 +1,8 @@
 package rollouts
 
-// InWindow says whether going from stable to target is a rollback inside
-// rollbackWindow. It counts ReplicaSets born strictly between the two, whatever their
-// history; births have whole seconds, so two in the same second are not ordered.
-// rollout/sync.go:903 (v1.8.2)
+// InWindow reports whether going from stable to target is a rollback within rollbackWindow. It
+// counts the ReplicaSets created strictly between the two, promoted or not. ReplicaSets created in
+// the same second have no order. rollout/sync.go:903 (v1.8.2)
 func InWindow(sets []ReplicaSet, target, stable string, revisions int) bool {
 	to, from := find(sets, target), find(sets, stable)
 	if to == nil || from == nil || to.BornAt >= from.BornAt || revisions <= 0 {

@@ -6,13 +6,13 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Basis is where a rule was read, a path in github.com/kubernetes/kubernetes.
+// Basis is the source location of a rule in github.com/kubernetes/kubernetes.
 type Basis = sourceref.Basis
 
-// A Rule names one place in the controller, whatever its line at a tag.
+// Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
-// The rules.
+// The modelled rules.
 const (
 	RuleMissing        Rule = "missing"
 	RuleOrdered        Rule = "ordered"
@@ -32,7 +32,7 @@ const (
 	RuleScaleDownFirst Rule = "scaleDownFirst"
 )
 
-// tags are the releases at which the groups' lines were read.
+// tags holds, for each group, the release that its line numbers refer to.
 var tags = []string{"v1.33.4", "v1.34.1", "v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.38.0-rc.0"}
 
 const (
@@ -42,8 +42,9 @@ const (
 	strategyGo = "pkg/registry/apps/statefulset/strategy.go"
 )
 
-// places have one line for each group, oldest first. Where a group has the gate on, update
-// and budget are those of the other function.
+// ruleSources holds each rule's line number for every group, oldest first. For groups with
+// MaxUnavailableStatefulSet enabled, RuleUpdate and RuleBudget point into the feature's own update
+// function.
 var places = map[Rule]sourceref.Place{
 	RuleMissing:        sourceref.PlaceOf(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
 	RuleOrdered:        sourceref.PlaceOf(controlGo, "an ordered set stops at the first pod that is not available", 436, 436, 488, 487, 481, 485, 485),
@@ -63,7 +64,8 @@ var places = map[Rule]sourceref.Place{
 	RuleScaleDownFirst: sourceref.PlaceOf(controlGo, "a Parallel set deletes surplus pods before it creates missing ones", 0, 0, 0, 0, 0, 0, 747),
 }
 
-// Basis says where the group's rule is written. It is empty for an unknown rule.
+// Basis returns the source location of rule in the group's release, or the zero value for an
+// unknown rule.
 func (g Group) Basis(rule Rule) Basis {
 	p, ok := places[rule]
 	if !ok {
@@ -76,8 +78,9 @@ func (g Group) Basis(rule Rule) Basis {
 	return p.At(i, tags[i])
 }
 
-// Basis is that of the rules' group.
+// Basis returns the source location of rule in the release that r describes.
 func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
 
-// Release is the one at which one of Groups was read.
+// Release returns the release that the group's line numbers refer to. The group must be one of
+// Groups.
 func (g Group) Release() string { return tags[slices.Index(Groups(), g)] }

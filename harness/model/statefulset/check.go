@@ -6,31 +6,30 @@ import (
 	"strings"
 )
 
-// A Checker holds a history against the model, event by event. Every pod that the
-// controller makes or deletes must be an action of a pass over a view that the controller
-// can have had.
+// Checker verifies a recorded history against the model, event by event. Every pod creation or
+// deletion by the controller must follow from a reconcile of some view that it can have had.
 //
-// A view is stale: the controller reads the set through one informer and the pods through
-// another, and a delete carries no precondition. So a view is some earlier version of the
-// set with some earlier moment of all pods, each as old as you like. What is sure:
+// Views can be stale: the controller reads the StatefulSet and its pods through separate informers,
+// and deletes carry no precondition. A view therefore pairs any earlier version of the set with any
+// earlier snapshot of the pods, under two constraints:
 //
-//   - neither goes back: the next pass sees what the last one saw, or newer. (A restart
-//     of the controller begins anew from a list, which is newer still.)
-//   - all actions of a pass come from one view, and a batch begins only when the calls of
-//     the batches before it have succeeded, so that their effect is in the history.
+//   - Neither goes back in time between reconciles. A restarted controller lists again, which is
+//     newer still.
+//   - All actions of a reconcile come from one view, and a batch starts only after the previous
+//     batches succeeded, so their effects are already in the history.
 //
-// From 1.36 a pass also waits until it sees the pods that it made
-// (stateful_set.go:540). That makes no difference here: a pass that does not see them
-// tries to make them again, fails and ends.
+// Since 1.36 a reconcile also waits until it sees the pods that it created (stateful_set.go:540).
+// That makes no difference here: a reconcile that misses them tries to create them again, fails and
+// ends.
 type Checker struct {
 	rules   Rules
 	sets    []Set
 	moments []snapshot
 	now     snapshot
-	added   map[int][]Event // by ordinal, one for each pod there has been
+	added   map[int][]Event // pod creations by ordinal
 	seen    int
-	// frontier is the oldest views that the last action can have come from: a version of
-	// the set, and the oldest moment of the pods for it.
+	// frontier holds the oldest views that can explain the last action: for each version of the
+	// set, the oldest pod snapshot.
 	frontier []view
 	passes   map[view]Pass
 }
@@ -46,7 +45,7 @@ func NewChecker(rules Rules) *Checker {
 	}
 }
 
-// Check holds a whole history against the model and returns the first thing wrong.
+// Check verifies a whole history and returns the first violation.
 func Check(rules Rules, history []Event) error {
 	c := NewChecker(rules)
 	for _, e := range history {
@@ -57,8 +56,8 @@ func Check(rules Rules, history []Event) error {
 	return nil
 }
 
-// See takes the next event. The error is one line: what was wrong, and what the model
-// allowed in the newest view.
+// Observe checks the next event. An error describes the violation and what the model allows in the
+// newest view.
 func (c *Checker) See(e Event) error {
 	c.seen++
 	if e.Kind == SetChanged {
@@ -83,9 +82,9 @@ func (c *Checker) See(e Event) error {
 	return nil
 }
 
-// explain moves the frontier to the views that the action can have come from. For every
-// version of the set the oldest moment is enough: what can follow a newer one can follow
-// it too.
+// explain advances the frontier to the views that can have produced the action. Keeping the oldest
+// pod snapshot per set version is enough, because it allows every continuation that a newer one
+// allows.
 func (c *Checker) explain(verb Verb, e Event) error {
 	var next []view
 	for set := range c.sets {
@@ -109,8 +108,8 @@ func (c *Checker) explain(verb Verb, e Event) error {
 	return nil
 }
 
-// oldest is the oldest moment that a pass can still see together with a version of the
-// set; -1 when that version is too old.
+// oldest returns the oldest pod snapshot that a reconcile can still see with the given set version,
+// or -1 if that version is too old.
 func (c *Checker) oldest(set int) int {
 	oldest := -1
 	for _, v := range c.frontier {
@@ -130,7 +129,8 @@ func (c *Checker) pass(v view) Pass {
 	return p
 }
 
-// issues says whether a pass over the view does it, and did before it what had to be done.
+// issues reports whether a reconcile of v performs the action, and its earlier batches have
+// completed.
 func (c *Checker) issues(v view, verb Verb, e Event) bool {
 	actions := c.pass(v).Actions
 	for _, a := range actions {
@@ -147,7 +147,7 @@ func (c *Checker) issues(v view, verb Verb, e Event) bool {
 	return false
 }
 
-// done says whether a call made after that moment can have succeeded by now.
+// done reports whether an API call made after the snapshot then can have succeeded by now.
 func (c *Checker) done(a Action, then snapshot) bool {
 	since := c.added[a.Ordinal][then.made[a.Ordinal]:]
 	if a.Verb == Create {
@@ -157,7 +157,7 @@ func (c *Checker) done(a Action, then snapshot) bool {
 	return !ok || pod.Terminating || len(since) > 0
 }
 
-// refuse says what was allowed instead.
+// rejectionError returns an error that lists what the model allows instead.
 func (c *Checker) refuse() error {
 	if len(c.sets) == 0 {
 		return fmt.Errorf("not allowed: there is no set yet")

@@ -1,16 +1,15 @@
-// Package statefulset says what the StatefulSet controller of a given Kubernetes version
-// does to the pods of a set.
+// Package statefulset models how the StatefulSet controller of a given Kubernetes version creates
+// and deletes pods.
 //
-// It is a pure function of what the controller sees, a small simulator of a set with its
-// pods, and a checker of recorded histories: no clock, no network, no Kubernetes types.
-// Lines are of kubernetes v1.37.2 where no other tag is named, files below
-// pkg/controller/statefulset where no other path is given.
+// It provides a pure reconcile function, a simulator and a checker for recorded histories, and uses
+// no clock, network or Kubernetes types. Source references default to Kubernetes v1.37.2 and
+// pkg/controller/statefulset.
 //
 //	rules, known := statefulset.RulesFor("v1.37.2")
-//	trace := statefulset.Play(rules, statefulset.Drill{Spec: spec, Stuck: []int{2}})
+//	trace, err := statefulset.Simulate(rules, statefulset.UpdateScript{Spec: spec, Stuck: []int{2}})
 //	trace.Deletions() // 4 3 2
 //
-// Not modelled: the alpha strategy Recreate, volume claims, adoption of orphans, deletion
-// of the set, and a ControllerRevision cache that lags behind the set's. Nor that before
-// v1.29.6 a pass that deletes a failed pod makes the next one too.
+// Not modelled: the alpha Recreate strategy, volume claims, adoption of orphans, deletion of the
+// set, a lagging ControllerRevision cache, and that before v1.29.6 a reconcile that deletes a
+// failed pod also creates its replacement.
 package statefulset

@@ -1,23 +1,22 @@
 package statefulset
 
-// An Envelope is what every update of a set keeps to, in whatever order its pods become
-// ready, if all were ready at the start and none loses its readiness by itself.
+// Envelope holds the bounds of an update for any order in which pods become ready. It assumes that
+// all pods start ready and none fails.
 type Envelope struct {
-	// LeastReady pods are ready and not terminating at any time.
+	// MinReady is the minimum number of ready, non-terminating pods.
 	LeastReady int
-	// MaxUnavailable is what the update may have down at once, and does.
+	// MaxUnavailable is the number of pods that the update takes down at once.
 	MaxUnavailable int
-	// Deletions is the one order in which the controller deletes: from the highest
-	// ordinal down to the partition.
+	// Deletions lists the ordinals in deletion order, from the highest down to the partition.
 	Deletions []int
-	// CreationsOrdered says that the order in which pods are made is the same too. It is
-	// not when several pods of a Parallel set are down at once: each is made as soon as
-	// its predecessor is gone. An ordered set makes them one after the other from the
-	// lowest, and deletes more only when all are ready.
+	// CreationsOrdered is true if the creation order is deterministic too. It is false if a
+	// Parallel set has several pods down, because each is recreated as soon as its predecessor is
+	// gone. An OrderedReady set recreates them from the lowest ordinal, and deletes more only when
+	// all are ready.
 	CreationsOrdered bool
 }
 
-// Envelope is that of an update of all pods from the partition on.
+// Envelope returns the bounds of an update of all pods at or above the partition.
 func (r Rules) Envelope(spec Spec) Envelope {
 	e := Envelope{LeastReady: spec.Replicas, CreationsOrdered: true}
 	if spec.OnDelete {

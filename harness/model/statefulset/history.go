@@ -5,7 +5,7 @@ import (
 	"maps"
 )
 
-// Kind is what happened.
+// Kind is the type of an Event.
 type Kind string
 
 // The kinds of events.
@@ -24,15 +24,15 @@ const (
 type Event struct {
 	Kind    Kind
 	Ordinal int `json:",omitempty"`
-	// Revision is the pod's; of Added only.
+	// Revision is the pod's revision. Only Added events set it.
 	Revision string `json:",omitempty"`
-	// Set is the set from now on; of SetChanged only.
+	// Set is the new state of the StatefulSet. Only SetChanged events set it.
 	Set *Set `json:",omitempty"`
-	// By names who made or deleted the pod if it was not the controller.
+	// By names the client that created or deleted the pod, if it was not the controller.
 	By string `json:",omitempty"`
 }
 
-// String is one line for people.
+// String formats the event as one line.
 func (e Event) String() string {
 	text := fmt.Sprintf("%s %d", e.Kind, e.Ordinal)
 	switch {
@@ -50,8 +50,8 @@ func (e Event) String() string {
 	return text
 }
 
-// A snapshot is the pods at one moment. made counts the pods there have been at an
-// ordinal, so that a pod can be told from its predecessor of the same name.
+// snapshot holds the pods at one moment. made counts the pods created at each ordinal, which
+// distinguishes a pod from an earlier one of the same name.
 type snapshot struct {
 	pods map[int]Pod
 	made map[int]int
@@ -90,8 +90,8 @@ func (s snapshot) apply(e Event) error {
 	return nil
 }
 
-// call is the verb that an event is the effect of; a pod that was never scheduled is gone
-// without having been seen terminating.
+// call returns the controller's API call that caused an event, if any. A pod that was never
+// scheduled disappears without a Terminating event.
 func (s snapshot) call(e Event) (Verb, bool) {
 	terminating := s.pods[e.Ordinal].Terminating
 	switch {

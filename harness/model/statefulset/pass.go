@@ -15,7 +15,7 @@ const (
 	Delete Verb = "delete"
 )
 
-// Why is the reason of an action.
+// Reason explains why the controller takes an Action.
 type Why string
 
 const (
@@ -33,16 +33,16 @@ const (
 	WhyBroken Why = "update of an unavailable pod"
 )
 
-// An Action is one call of the controller. A delete names the pod and nothing else: no
-// UID, no resourceVersion. stateful_pod_control.go:119
+// Action is one API call of the controller. A delete carries only the pod name, without a UID or
+// resourceVersion precondition. stateful_pod_control.go:119
 type Action struct {
 	Verb    Verb
 	Ordinal int
-	// Revision is that of the pod made, or of the pod deleted as the controller saw it.
+	// Revision is the revision of the created pod, or of the deleted pod as the controller saw it.
 	Revision string
 	Why      Why
-	// Batch orders the calls of a pass: those of one batch are sent at once, and a batch
-	// begins when the one before succeeded. stateful_set_control.go:334
+	// Batch orders the calls of a reconcile. Calls in one batch are concurrent, and a batch starts
+	// after the previous one succeeds. stateful_set_control.go:334
 	Batch int
 }
 
@@ -54,17 +54,17 @@ func (a Action) String() string {
 	return fmt.Sprintf("delete %d", a.Ordinal)
 }
 
-// A Pass is what one reconcile does.
+// ReconcileResult holds the actions and the status of one reconcile.
 type Pass struct {
 	Actions []Action
-	// Waits says what kept the pass from doing more; empty when nothing did.
+	// WaitingFor describes what blocks further progress, if anything.
 	Waits string
-	// Current and CurrentReplicas are the status that the pass writes.
+	// Current and CurrentReplicas are the status fields that the reconcile writes.
 	Current         string
 	CurrentReplicas int
 }
 
-// slot is a place in the set: its pod, or the one that is about to be made.
+// slot is one ordinal with its existing pod, or the pod that would be created there.
 type slot struct {
 	ordinal int
 	pod     Pod
@@ -98,8 +98,7 @@ func (r Rules) Reconcile(v View) Pass {
 	return p.out
 }
 
-// sort makes the slots; an empty one holds the pod that would fill it.
-// stateful_set_control.go:604
+// sort splits the pods into replicas and condemned. stateful_set_control.go:604
 func (p *pass) sort() {
 	spec := p.set.Spec
 	for ordinal := spec.Start; ordinal <= spec.end(); ordinal++ {
@@ -121,15 +120,14 @@ func (p *pass) do(verb Verb, s slot, why Why, batch int) {
 	p.batch = batch + 1
 }
 
-// wait ends the pass.
+// wait records why the reconcile stops and returns false.
 func (p *pass) wait(format string, args ...any) bool {
 	p.out.Waits = fmt.Sprintf(format, args...)
 	return false
 }
 
-// fill makes missing pods. An ordered set stops at the first pod that is not available:
-// also in the middle of an update, and before the pod could be replaced by it.
-// stateful_set_control.go:421, :690
+// fill creates missing pods. An OrderedReady set stops at the first unavailable pod, even if the
+// update would replace that pod. stateful_set_control.go:421, :690
 func (p *pass) fill() bool {
 	ordered := p.set.Spec.ordered()
 	batches := p.batches(len(p.replicas))
@@ -149,9 +147,9 @@ func (p *pass) fill() bool {
 	return true
 }
 
-// scaleDown removes pods out of range, from the highest. An ordered set removes one at a
-// time, and a pod that is unavailable only if it is the lowest such: with two of them it
-// waits for ever. stateful_set_control.go:511, :720
+// scaleDown deletes out-of-range pods, highest first. An OrderedReady set deletes one at a time,
+// and an unavailable pod only if it is the lowest such pod. With two of them it waits forever.
+// stateful_set_control.go:511, :720
 func (p *pass) scaleDown() bool {
 	if !p.set.Spec.ordered() {
 		batches := p.batches(len(p.condemned))
@@ -185,8 +183,8 @@ func (p *pass) scaleDown() bool {
 // maxBatch is MaxBatchSize. stateful_set_control.go:45
 const maxBatch = 500
 
-// batches numbers the calls of a slow start: 1, 2, 4 and so on at once. An ordered set
-// goes one by one. stateful_set_control.go:334, :540
+// batches assigns n calls to slow-start batches of size 1, 2, 4 and so on. An OrderedReady set uses
+// batches of 1. stateful_set_control.go:334, :540
 func (p *pass) batches(n int) []int {
 	out := make([]int, 0, n)
 	for size, batch := 1, p.batch; len(out) < n; batch++ {
@@ -200,8 +198,8 @@ func (p *pass) batches(n int) []int {
 	return out
 }
 
-// status counts the pods as they were seen, less those deleted for the update, and moves
-// the current revision on when all are updated and ready; available they need not be.
+// status counts the observed pods, minus those deleted for the update. It advances the current
+// revision once all pods are updated and ready, even if not yet available.
 // stateful_set_control.go:374, stateful_set_utils.go:645
 func (p *pass) status() {
 	updated, ready := 0, 0

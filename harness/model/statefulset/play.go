@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A Drill is the canonical update: all pods ready at v1, the template becomes v2, pods
-// become ready one by one in the order they are made; then the moves, each to its end.
+// UpdateScript describes an update from v1 to v2, followed by further moves. All pods start ready,
+// new pods become ready in creation order, and the set settles after each move.
 type Drill struct {
 	Spec Spec
 	// Stuck are ordinals whose pods at v2 never become ready.
@@ -14,24 +14,24 @@ type Drill struct {
 	Then  []Move
 }
 
-// The revisions of a Drill.
+// The revisions of an UpdateScript.
 const (
 	Old = "v1"
 	New = "v2"
 )
 
-// A Move is something that people do to a set.
+// SetMove is a user action on a StatefulSet or its pods.
 type Move struct {
 	Text string
 	Do   func(*World) error
 }
 
-// ToPartition changes the partition.
+// SetPartition returns a move that changes the partition.
 func ToPartition(n int) Move {
 	return change(fmt.Sprintf("partition %d", n), func(s *Spec) { s.Partition = n })
 }
 
-// ToReplicas changes the scale.
+// SetReplicas returns a move that changes spec.replicas.
 func ToReplicas(n int) Move {
 	return change(fmt.Sprintf("replicas %d", n), func(s *Spec) { s.Replicas = n })
 }
@@ -40,12 +40,12 @@ func change(text string, edit func(*Spec)) Move {
 	return Move{text, func(w *World) error { w.Change(edit); return nil }}
 }
 
-// ToTemplate changes the template; to Old it is a rollback.
+// SetTemplate returns a move that changes the pod template. Passing OldRevision rolls back.
 func ToTemplate(revision string) Move {
 	return Move{"template " + revision, func(w *World) error { w.Deploy(revision); return nil }}
 }
 
-// ToRelease upgrades the controller manager, or takes it back.
+// SetControllerVersion returns a move that upgrades or downgrades the controller manager.
 func ToRelease(version string) Move {
 	return Move{"release " + version, func(w *World) error {
 		rules, _ := RulesFor(version)
@@ -54,22 +54,22 @@ func ToRelease(version string) Move {
 	}}
 }
 
-// DeletePod deletes a pod by hand.
+// DeletePod returns a move that deletes a pod manually.
 func DeletePod(ordinal int) Move {
 	return Move{fmt.Sprintf("delete %d by hand", ordinal), func(w *World) error { return w.Tell(Terminating, ordinal) }}
 }
 
-// FailPod lets a pod fail.
+// FailPod returns a move that makes a pod fail.
 func FailPod(ordinal int) Move {
 	return Move{fmt.Sprintf("fail %d", ordinal), func(w *World) error { return w.Tell(Failed, ordinal) }}
 }
 
-// UnreadyPod lets a pod lose its readiness for a moment, long enough for one pass.
+// UnreadyPod returns a move that makes a pod unready long enough for one reconcile.
 func UnreadyPod(ordinal int) Move {
 	return Move{fmt.Sprintf("unready %d", ordinal), func(w *World) error { return w.Tell(Unready, ordinal) }}
 }
 
-// Play plays the drill. The error is a move that cannot be made.
+// Simulate runs the script. It returns an error if a move cannot be applied.
 func Play(rules Rules, d Drill) (Trace, error) {
 	w := NewWorld(rules, d.Spec, Old)
 	w.Settle(never)

@@ -26,27 +26,26 @@ func Groups() []Group {
 	return []Group{Group129, Group1340, Group134, Group1350, Group1354, Group137, Group138}
 }
 
-// begins are the first releases of the groups after the oldest.
+// groupStarts holds the first release of every group but the oldest.
 var begins = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
 
-// Rules is plain data: one field for each behaviour that differs between versions.
-// Pass it by value; change a field to ask "what if".
+// Rules has one field for each behaviour that differs between versions. Pass it by value, and
+// change a field to simulate a variant.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// HeedsAvailability lets a pod hold up an update, or a set that shrinks, until it is
-	// available; before, a ready one did not. Where the set is ordered, updates waited for
-	// availability all the same.
-	// stateful_set_control.go:748 (v1.34.2), :696 (v1.33.4)
+	// WaitsForAvailability makes updates and scale-downs wait until a pod is available, not just
+	// ready. Updates of OrderedReady sets always did. stateful_set_control.go:748 (v1.34.2), :696
+	// (v1.33.4)
 	HeedsAvailability bool
 
-	// ShortRevisions leaves "creationTimestamp": null out of revisions, as the API's types are
-	// marshalled since. apimachinery pkg/apis/meta/v1/types.go:188 (v0.34.0)
+	// OmitsNullTimestamp leaves "creationTimestamp": null out of ControllerRevisions. apimachinery
+	// pkg/apis/meta/v1/types.go:188 (v0.34.0)
 	ShortRevisions bool
 
-	// ComparesMeaning takes a template for that of the last revision if that one says the
-	// same in other bytes; see Restarts. stateful_set_control.go:234 (v1.37.2), :233 (v1.34.2)
+	// ComparesSemantically reuses the last revision if its template is equivalent but serialized
+	// differently. See Restarts. stateful_set_control.go:234 (v1.37.2), :233 (v1.34.2)
 	ComparesMeaning bool
 
 	// MaxUnavailable is the feature gate MaxUnavailableStatefulSet. Off, the API server
@@ -56,10 +55,10 @@ type Rules struct {
 	// pkg/registry/apps/statefulset/strategy.go:121
 	MaxUnavailable bool
 
-	// UnavailableFirst lets a Parallel set replace pods of an old revision that are
-	// unavailable already, whatever the budget. Before, with the gate on, they used the
-	// budget up and a set whose old pods are broken was never updated.
-	// stateful_set_control.go:863, :882; absent in v1.36.0
+	// UnavailableFirst lets a Parallel set replace old pods that are already unavailable,
+	// regardless of maxUnavailable. In older releases with the feature gate on, such pods used up
+	// maxUnavailable and blocked the update forever. stateful_set_control.go:863, :882; absent in
+	// v1.36.0
 	UnavailableFirst bool
 
 	// CompletesAlways moves the current revision on when all pods are updated, whatever
@@ -103,15 +102,15 @@ func RulesForGroup(group Group) Rules {
 	return rules
 }
 
-// RulesFor returns the rules of a release such as "v1.37.2". A release that nobody read
-// gets the nearest group with known false, and so does anything that is not a release.
+// RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
+// non-release, it returns the nearest group and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
 	group, known := k8sversion.Find(version, begins...)
 	return RulesForGroup(Groups()[group]), known
 }
 
-// Restarts says whether a controller manager of these rules updates the pods of a set that
-// nobody touched, because one of other rules wrote its revision (kubernetes#134773).
+// Restarts reports whether a controller with these rules restarts the pods of an unchanged
+// StatefulSet whose revision was stored by a controller with the rules written (kubernetes#134773).
 func (r Rules) Restarts(written Rules) bool {
 	return !r.ComparesMeaning && r.ShortRevisions != written.ShortRevisions
 }

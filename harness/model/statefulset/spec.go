@@ -8,8 +8,8 @@ type Policy string
 const (
 	// OrderedReady makes one pod at a time and waits for it; the default.
 	OrderedReady Policy = "OrderedReady"
-	// Parallel makes and removes pods at once. It changes updates too: nothing waits for
-	// a pod below to be available.
+	// Parallel creates and deletes pods concurrently. Updates also do not wait for lower ordinals
+	// to be available.
 	Parallel Policy = "Parallel"
 )
 
@@ -21,15 +21,14 @@ type Spec struct {
 	Policy Policy `json:",omitempty"`
 	// OnDelete is updateStrategy.type OnDelete: nothing is deleted for an update.
 	OnDelete bool `json:",omitempty"`
-	// Bare is a set that says "type: RollingUpdate" without a rollingUpdate block. The
-	// default is filled in only when the type is missing too, and without the block
-	// status.currentReplicas takes the place of the partition for pods made anew.
-	// pkg/apis/apps/v1/defaults.go:105, stateful_set_utils.go:537
+	// Bare is true for "type: RollingUpdate" without a rollingUpdate block. The API server defaults
+	// the block only if the type is missing too. Without it, status.currentReplicas acts as the
+	// partition for recreated pods. pkg/apis/apps/v1/defaults.go:105, stateful_set_utils.go:537
 	Bare bool `json:",omitempty"`
 	// Partition is how many pods from the start stay at the current revision. It counts
 	// pods, not ordinals. stateful_set_utils.go:538, stateful_set_control.go:882
 	Partition int `json:",omitempty"`
-	// MaxUnavailable 0 means unset, that is 1; the API refuses 0.
+	// MaxUnavailable defaults to 1 if it is 0. The API server rejects an explicit 0.
 	MaxUnavailable intorpercent.Share `json:",omitzero"`
 }
 
@@ -47,8 +46,8 @@ func (s Spec) partition() int {
 	return s.Partition
 }
 
-// MaxUnavailableOf is how many pods an update may have unavailable: a percentage goes
-// down, but never below 1. Without the gate it is 1. stateful_set_utils.go:700
+// MaxUnavailableOf returns how many pods an update may make unavailable. A percentage rounds down,
+// to at least 1. Without the feature gate the result is 1. stateful_set_utils.go:700
 func (r Rules) MaxUnavailableOf(s Spec) int {
 	if !r.MaxUnavailable || s.Bare {
 		return 1
@@ -68,11 +67,10 @@ func (r Rules) budgetStart(s Spec) int {
 // the controller reads back.
 type Set struct {
 	Spec Spec
-	// Template is the revision of the template: status.updateRevision as soon as the
-	// controller has seen it. A template that was there before is that revision again.
-	// stateful_set_control.go:291
+	// Template is the revision of the pod template, which becomes status.updateRevision.
+	// Re-applying an earlier template reuses its revision. stateful_set_control.go:291
 	Template string
-	// Current is status.currentRevision; empty before the first pass.
+	// Current is status.currentRevision. It is empty before the first reconcile.
 	Current string `json:",omitempty"`
 	// CurrentReplicas is status.currentReplicas; only a Bare spec reads it.
 	CurrentReplicas int `json:",omitempty"`
@@ -86,9 +84,9 @@ func (s Set) current() string {
 	return s.Current
 }
 
-// RevisionFor is the revision that a missing pod is made at: the current one below the
-// partition, whatever revision the pod had before, else that of the template. An OnDelete
-// set has no partition. stateful_set_utils.go:535
+// RevisionFor returns the revision at which a missing pod is created: the current revision below
+// the partition, whatever the pod ran before, and otherwise the template's. An OnDelete set has no
+// partition. stateful_set_utils.go:535
 func (s Set) RevisionFor(ordinal int) string {
 	index := ordinal - s.Spec.Start
 	switch {
@@ -105,19 +103,19 @@ func (s Set) RevisionFor(ordinal int) string {
 // A Pod is what the controller knows of a pod that exists.
 type Pod struct {
 	Revision string
-	// Ready is running and ready; Available is that for minReadySeconds.
+	// Ready means running and ready. Available means ready for minReadySeconds.
 	Ready     bool
 	Available bool
-	// Terminating has a deletionTimestamp.
+	// Terminating is true if the pod has a deletionTimestamp.
 	Terminating bool
 	// Failed is a pod whose phase is Failed or Succeeded.
 	Failed bool
 }
 
-// unavailable is what an update counts. stateful_set_utils.go:496
+// unavailable reports whether the pod counts against maxUnavailable. stateful_set_utils.go:496
 func (p Pod) unavailable() bool { return !p.Available || p.Terminating }
 
-// holdsUp is a pod for which an update waits, or a set that shrinks.
+// blocksProgress reports whether an update or scale-down waits for the pod.
 func (r Rules) holdsUp(p Pod) bool {
 	if r.HeedsAvailability {
 		return p.unavailable()
@@ -125,8 +123,8 @@ func (r Rules) holdsUp(p Pod) bool {
 	return !p.Ready || p.Terminating
 }
 
-// String is the revision with what is missing: "v1" is available, "v1+" ready but not
-// yet available, "v1?" not ready, "v1-" terminating, "v1!" failed.
+// String returns the revision with a state suffix: "v1" available, "v1+" ready but not yet
+// available, "v1?" not ready, "v1-" terminating, "v1!" failed.
 func (p Pod) String() string {
 	switch {
 	case p.Terminating:
@@ -141,7 +139,7 @@ func (p Pod) String() string {
 	return p.Revision
 }
 
-// A View is what one pass of the controller looks at: the set, and pods by ordinal.
+// View is the input of one reconcile: the StatefulSet and its pods by ordinal.
 type View struct {
 	Set  Set
 	Pods map[int]Pod

@@ -5,22 +5,20 @@ import "fmt"
 // A Phase is the time between two changes of a set's spec or template.
 type Phase struct {
 	Set Set
-	// Deletions are the ordinals that the controller deleted, in order. The first can
-	// still be one that was under way when the set changed.
+	// Deletions lists the ordinals that the controller deleted, in order. The first deletion may
+	// have been in flight when the set changed.
 	Deletions []int
-	// BelowPartition are those of them that the partition protects.
+	// BelowPartition lists the deleted ordinals that the partition should protect.
 	BelowPartition []int
 	LeastReady     int
-	// MostDown is the most pods at once that the controller deleted and that were not
-	// ready again.
+	// MaxDown is the highest number of pods that were deleted and not yet ready again.
 	MostDown int
-	// Disturbed says that something else than the update happened: a pod lost its
-	// readiness or failed, somebody else deleted one, some were not ready at the
-	// beginning, or the scale changed.
+	// Disturbed is true if something besides the update happened: a pod was or became unready,
+	// failed or was deleted by another client, or the replica count changed.
 	Disturbed bool
 }
 
-// Phases cuts a history into its phases; the first begins with the set.
+// Phases splits a history at each change of the spec or template.
 func Phases(history []Event) ([]Phase, error) {
 	var out []Phase
 	now, down := snapshot{map[int]Pod{}, map[int]int{}}, map[int]bool{}
@@ -69,10 +67,9 @@ func (p *Phase) see(e Event, now snapshot, down map[int]bool) {
 	}
 }
 
-// Broken lists the promises of a rolling update that the phase breaks: pods go from the
-// highest ordinal down, those below the partition stay, and no more than maxUnavailable
-// are down. Order and number are promised only while nothing disturbs the update; what a
-// disturbed controller may do only a Checker can tell.
+// Violations lists the rolling update guarantees that the phase breaks: deletion from the highest
+// ordinal down, no deletion below the partition, and at most maxUnavailable pods down. Order and
+// count are checked only if the phase is undisturbed; use a Checker otherwise.
 func (p Phase) Broken(rules Rules) []string {
 	var out []string
 	own := p.Deletions

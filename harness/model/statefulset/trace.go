@@ -10,7 +10,7 @@ import (
 // A Row is one event with the pods after it.
 type Row struct {
 	Event Event
-	// Why is the reason of the controller, if it was an action of its.
+	// Why is the controller's reason, if the controller caused the event.
 	Why  Why
 	Pods map[int]Pod
 }
@@ -20,7 +20,7 @@ type Trace struct {
 	Rules Rules
 	Start Row
 	Rows  []Row
-	// Waits is what the controller waits for at the end; empty when all is done.
+	// WaitingFor describes what blocks the controller at the end, if anything.
 	Waits string
 	// Current is status.currentRevision at the end.
 	Current string
@@ -36,7 +36,7 @@ func (t Trace) Deletions() []int {
 	return t.ordinals(func(r Row) bool { return r.Why != "" && r.Event.Kind == Terminating })
 }
 
-// Creations are the ordinals that were made, in order.
+// Creations returns the ordinals of the created pods, in order.
 func (t Trace) Creations() []int {
 	return t.ordinals(func(r Row) bool { return r.Event.Kind == Added })
 }
@@ -65,7 +65,7 @@ func (t Trace) RevisionSequence(ordinal int) []string {
 	return out
 }
 
-// LeastReady is the least number of pods that were ready and not terminating.
+// MinReady returns the lowest number of ready, non-terminating pods.
 func (t Trace) LeastReady() int {
 	least := t.Start.ReadyPods()
 	for _, r := range t.Rows {
@@ -87,7 +87,7 @@ func readyPods(pods map[int]Pod) int {
 	return n
 }
 
-// PodsString is "0:v1 1:v1? 2:v2-", as Pod.String; "none" without pods.
+// PodsString formats the pods as "0:v1 1:v1? 2:v2-" (see Pod.String), or returns "none".
 func (r Row) PodsString() string {
 	var parts []string
 	for _, ordinal := range slices.Sorted(maps.Keys(r.Pods)) {
@@ -99,7 +99,7 @@ func (r Row) PodsString() string {
 	return strings.Join(parts, " ")
 }
 
-// String is one line for people.
+// String formats the row as one line.
 func (r Row) String() string {
 	line := fmt.Sprintf("%-16s %s", r.Event, r.PodsString())
 	if r.Why != "" {
@@ -108,7 +108,7 @@ func (r Row) String() string {
 	return line
 }
 
-// String is a line an event.
+// String formats the trace with one line per event.
 func (t Trace) String() string {
 	var b strings.Builder
 	for _, r := range t.all() {

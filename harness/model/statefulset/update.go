@@ -1,7 +1,7 @@
 package statefulset
 
-// update deletes pods of an old revision from the highest ordinal down to the partition;
-// the next passes make them anew. stateful_set_control.go:732
+// update deletes old-revision pods from the highest ordinal down to the partition. Later reconciles
+// recreate them. stateful_set_control.go:732
 func (p *pass) update() {
 	if !p.rules.MaxUnavailable {
 		p.updateOne()
@@ -30,9 +30,8 @@ func (p *pass) update() {
 	p.updateDown(WhyUpdate, budget, p.old)
 }
 
-// updateOne deletes the highest pod of an old revision, unless one above it is
-// unavailable. Being unavailable itself does not save it.
-// stateful_set_control.go:749
+// updateOne deletes the highest old-revision pod, even an unavailable one, unless a higher pod is
+// unavailable. stateful_set_control.go:749
 func (p *pass) updateOne() {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition(); i-- {
 		s := p.replicas[i]
@@ -58,7 +57,7 @@ func (p *pass) updateDown(why Why, n int, match func(slot) bool) {
 	}
 }
 
-// old is a pod that the update has still to delete.
+// old reports whether the update still has to delete the pod.
 func (p *pass) old(s slot) bool { return s.pod.Revision != p.set.Template && !s.pod.Terminating }
 
 func (p *pass) delete(s slot, why Why) {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// A World is a set with its pods and a controller that sees everything at once. Nothing
-// happens in it by itself: pods become ready and go away when told to, or in Settle.
+// World simulates a StatefulSet, its pods and a controller without cache lag. Pods change state
+// only through ApplyPodEvent or Settle.
 type World struct {
 	rules   Rules
 	written Rules // of the controller that wrote the template's revision
 	set     Set
 	now     snapshot
-	order   []int // of pods, the oldest first
+	order   []int // pod ordinals, oldest pod first
 	history []Event
 	trace   Trace
 }
@@ -25,16 +25,16 @@ func NewWorld(rules Rules, spec Spec, template string) *World {
 	return w
 }
 
-// History is all events so far, as a recording has them.
+// History returns all events so far, in the form that Checker accepts.
 func (w *World) History() []Event { return slices.Clone(w.history) }
 
-// Set is the set as it is.
+// Set returns the current StatefulSet.
 func (w *World) Set() Set { return w.set }
 
-// Pods are the pods as they are.
+// Pods returns a copy of the current pods.
 func (w *World) Pods() map[int]Pod { return maps.Clone(w.now.pods) }
 
-// ResetTrace begins a new trace with the pods as they are.
+// ResetTrace starts a new trace at the current state.
 func (w *World) ResetTrace() {
 	w.trace = Trace{Rules: w.rules, Start: w.row(w.history[len(w.history)-1], "")}
 }
@@ -92,8 +92,8 @@ func (w *World) Deploy(revision string) {
 	w.setTo(set)
 }
 
-// Upgrade puts a controller of other rules in the place of this one. The set may have a new
-// revision by that, for the same template.
+// Upgrade replaces the controller with one that has the given rules. That can create a new revision
+// for the same template.
 func (w *World) Upgrade(rules Rules) {
 	w.rules = rules
 	if rules.Restarts(w.written) {
@@ -101,8 +101,8 @@ func (w *World) Upgrade(rules Rules) {
 	}
 }
 
-// Tell makes something happen to a pod: Ready, Unready, Failed, Terminating (a delete by
-// hand), Gone.
+// ApplyPodEvent changes a pod's state to Ready, Unready, Failed, Terminating (a manual delete) or
+// Gone.
 func (w *World) Tell(kind Kind, ordinal int) error {
 	e := Event{Kind: kind, Ordinal: ordinal}
 	if kind == Terminating {
@@ -111,8 +111,7 @@ func (w *World) Tell(kind Kind, ordinal int) error {
 	return w.happens(e, "")
 }
 
-// Reconcile is one pass of the controller over everything. It reports whether the pass
-// did anything.
+// Reconcile runs the controller once and reports whether it changed anything.
 func (w *World) Reconcile() bool {
 	pass := w.rules.Reconcile(w.view())
 	for _, a := range pass.Actions {
@@ -133,15 +132,14 @@ func (w *World) Reconcile() bool {
 	return len(pass.Actions) > 0
 }
 
-// Settle lets the controller act, then deleted pods go, then pods become ready one by one
-// in the order they were made, until nothing more happens. Pods for which stuck is true
-// never become ready.
+// Settle runs until nothing changes: the controller reconciles, terminating pods disappear, and
+// pods become ready in creation order. Pods for which stuck returns true never become ready.
 func (w *World) Settle(stuck func(ordinal int, revision string) bool) {
 	for w.Reconcile() || w.step(stuck) {
 	}
 }
 
-// step is the next thing that happens to a pod, if there is one.
+// step applies the next pod state change and reports whether there was one.
 func (w *World) step(stuck func(int, string) bool) bool {
 	for _, ordinal := range w.order {
 		if w.now.pods[ordinal].Terminating {
