@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Plan is the moves of the course.
+// Plan simulates the moves of the selected variant.
 func (p *Params) Plan(on runner.Setting) *runner.Plan {
 	var setUp, drill runner.List
 	gone := runner.List{rollouts.Elapse(p.ScaleDownDelay)}
@@ -52,18 +52,18 @@ func (p *Params) Plan(on runner.Setting) *runner.Plan {
 		drill = slices.Concat(drill, p.approval(), runner.OneByOne(runner.V2, p.stage(), more), gone)
 	}
 	plan := runner.Listed(on, p.spec(), p.Quiet, setUp, drill)
-	// No guard tells of it: the version that is fled has all its pods.
+	// No guard detects a stuck rollback, because v2 still has all its pods.
 	if back := p.Course == Rollback || p.Course == RollbackEarly; back && plan.Rows[len(plan.Rows)-1].Active != runner.V1 {
 		plan.Notes = append(plan.Notes, "the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
-	// Old ReplicaSets must be kept for the course to be what it says: two seconds for each move.
+	// These variants need the old ReplicaSet to outlast the moves. Allow two seconds per move.
 	if least := 2 * len(drill); p.ScaleDownDelay < least && slices.Contains([]string{Superseded, SupersededApproved, RollbackEarly, ForwardAgain}, p.Course) {
 		plan.Refused = scenario.Refuse("scaleDownDelaySeconds", "%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Course, least)
 	}
 	return plan
 }
 
-// stage is how many pods a preview has.
+// previewPods returns the number of pods that a version has before it is approved.
 func (p *Params) stage() int {
 	if p.PreviewReplicaCount == 0 {
 		return p.Replicas
@@ -71,12 +71,12 @@ func (p *Params) stage() int {
 	return p.PreviewReplicaCount
 }
 
-// previewed deploys a version and lets the pods of its preview become ready.
+// previewMoves returns moves that deploy version and make its preview pods ready.
 func (p *Params) previewed(version string) runner.List {
 	return append(runner.List{rollouts.Deploy(version)}, runner.OneByOne(version, 0, p.stage())...)
 }
 
-// approval is what ends the wait of an update.
+// approvalMoves returns the moves that end the pause before a promotion.
 func (p *Params) approval() runner.List {
 	switch {
 	case p.Approval == ByHand:
@@ -89,12 +89,12 @@ func (p *Params) approval() runner.List {
 	return nil
 }
 
-// approved ends the wait and lets the other pods become ready.
+// promotionMoves returns moves that approve version and make its remaining pods ready.
 func (p *Params) approved(version string) runner.List {
 	return slices.Concat(p.approval(), runner.OneByOne(version, p.stage(), p.Replicas))
 }
 
-// update is the whole of an update.
+// updateMoves returns the moves of a complete update to version.
 func (p *Params) update(version string) runner.List {
 	return slices.Concat(p.previewed(version), p.approved(version))
 }

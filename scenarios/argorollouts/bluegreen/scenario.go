@@ -1,5 +1,5 @@
-// Package bluegreen is the scenario blue-green: an update of a blue-green Rollout and what
-// may come between it and its promotion.
+// Package bluegreen implements the scenario blue-green: a blue-green update that may be aborted,
+// superseded, scaled or rolled back.
 package bluegreen
 
 import (
@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of blue-green.
 type Params struct {
 	rolloutspec.Manifest
 	Course               string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens: an update; one that is aborted, or aborted and retried; a third version over the second, before or after its approval; a rollback after the old ReplicaSet is gone, or while it is kept; the way forward again after that; spec.replicas raised in the middle"`
@@ -29,7 +29,7 @@ type Params struct {
 	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of Params.Course.
+// Values of Params.Variant.
 const (
 	Update             = "update"
 	Abort              = "abort"
@@ -49,7 +49,7 @@ const (
 	Seconds = "seconds"
 )
 
-// Scenario is blue-green.
+// Scenario implements blue-green.
 type Scenario struct{ runner.Base }
 
 func (Scenario) Name() string { return "blue-green" }
@@ -58,7 +58,7 @@ func (Scenario) Summary() string {
 	return "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?"
 }
 
-// Needs: the script decides which pods are ready.
+// Needs requires pods whose readiness the script controls.
 func (Scenario) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedReadiness}
 }
@@ -70,7 +70,7 @@ func (Scenario) Defaults() any {
 	}
 }
 
-// Check refuses courses that their parameters leave without a meaning.
+// Check rejects parameters that make no sense for the selected variant.
 func (p *Params) Check(runner.Setting) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
@@ -91,10 +91,10 @@ func (p *Params) Check(runner.Setting) error {
 	return nil
 }
 
-// leastAbortDelay is enough for a retry to come in time, in seconds.
+// minAbortDelay is the shortest abort delay, in seconds, within which a retry reliably arrives.
 const leastAbortDelay = 6
 
-// spec is the Rollout as the model knows it.
+// spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
 	b := &rollouts.BlueGreen{Approval: p.Approval == ByHand}
 	if p.Approval == Seconds {

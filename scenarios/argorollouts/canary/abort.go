@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// AbortParams are the scenario's parameters.
+// AbortParams holds the parameters of canary-abort.
 type AbortParams struct {
 	Params
 	AbortDelay    int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
@@ -20,14 +20,15 @@ type AbortParams struct {
 	Again         bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
 }
 
-// Values of Params.Retry.
+// Values of AbortParams.Retry.
 const (
 	RetryNone   = "none"
 	RetryAtOnce = "at-once"
 	RetryAfter  = "after"
 )
 
-// AbortScenario is canary-abort.
+// AbortScenario implements canary-abort: it aborts an update, optionally while pods are unready,
+// and optionally retries it.
 type AbortScenario struct{ Base }
 
 func (AbortScenario) Name() string { return "canary-abort" }
@@ -40,10 +41,12 @@ func (AbortScenario) Defaults() any {
 	return &AbortParams{Params: DefaultParams(), AbortDelay: 5, Retry: RetryNone}
 }
 
-// minDelayForImmediateRetry: a retry comes a second or two after the abort, and must come inside the delay.
+// minDelayForImmediateRetry is the minimum abort delay in seconds for retry: at-once. The retry
+// follows the abort by a second or two and must arrive within the delay.
 const minDelayForImmediateRetry = 10
 
-// An abortPhases is the titles of the legs of one: the command, v1 that becomes whole, and the delay.
+// abortPhases holds the phase titles of one abort: the command, v1 becoming fully ready, and the
+// scale-down delay.
 type abortPhases struct{ command, whole, delay string }
 
 var (
@@ -51,7 +54,8 @@ var (
 	secondAbort = abortPhases{"abort again", "v1 becomes ready once more", "abort delay again"}
 )
 
-// Plan lets missing pods come back after each command, v1's first, and the abort's delay pass.
+// Plan simulates the abort and any retry. After each command, unready pods recover (those of v1
+// first) and the abort's scale-down delay elapses.
 func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
 	c := p.paused(on)
 	c.Turn(firstAbort.command, rollouts.Do(rollouts.ActAbort))
@@ -74,7 +78,8 @@ func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
 	return p.Planned(c, addAbortClaims)
 }
 
-// paused is the update when the abort comes. It refuses what leaves nothing to abort.
+// timelineBeforeAbort simulates the update up to the abort. It rejects parameters that leave
+// nothing to abort.
 func (p *AbortParams) paused(on runner.Setting) *Course {
 	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
@@ -94,12 +99,13 @@ func (p *AbortParams) paused(on runner.Setting) *Course {
 	return c
 }
 
-// maxScaleDownLag is how much later than its deadline a canary may go: the retry limiter.
+// maxScaleDownLag is how long after its deadline the canary may be scaled down. It covers the
+// controller's retry backoff.
 const maxScaleDownLag = 10 * time.Second
 
-// addAbortClaims: whether the abort lasts, who is told, and how long the canary is kept, from when it gets
-// nothing and v1 is whole. The deadline is an annotation in whole seconds, so it may come a
-// second early.
+// addAbortClaims claims whether the abort persists, how many abort events are logged, and how long
+// the canary is kept once it has no traffic and v1 is fully available. The deadline annotation has
+// whole seconds, so the scale-down may come one second early.
 func addAbortClaims(p *runner.Plan, out *judge.Prediction) {
 	out.Claims = append(out.Claims, p.Aborts("abort-status"), p.Told("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// AutoscaledParams are the scenario's parameters.
+// AutoscaledParams holds the parameters of canary-autoscaled.
 type AutoscaledParams struct {
 	Params
 	MinReplicas int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
@@ -22,14 +22,15 @@ type AutoscaledParams struct {
 	When        string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
 }
 
-// Values of Params.When.
+// Values of AutoscaledParams.When.
 const (
 	LoadWhileScaling   = "scaling"
 	LoadWhilePaused    = "paused"
 	LoadWhileFinishing = "finishing"
 )
 
-// AutoscaledScenario is canary-autoscaled.
+// AutoscaledScenario implements canary-autoscaled: a HorizontalPodAutoscaler scales the Rollout
+// during a canary update.
 type AutoscaledScenario struct{ Base }
 
 func (AutoscaledScenario) Name() string { return "canary-autoscaled" }
@@ -38,15 +39,16 @@ func (AutoscaledScenario) Summary() string {
 	return "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?"
 }
 
-// Defaults is a load of which each pod carries 95 %, before and after.
+// Defaults returns loads that put each pod at 95 % of the HPA target, both before the change and
+// after scaling.
 func (AutoscaledScenario) Defaults() any {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.Forever(), rolloutspec.SetWeight(30), rolloutspec.Forever()}
 	return p
 }
 
-// Adapt fits what the pods carry to the replicas of a manifest: 95 % each, and then more
-// than half as much again. Its timed pauses are promoted.
+// Adapt fits the defaults to a user's manifest. The load starts at 95 % of the target per replica
+// and then rises by 60 %. Timed pauses become indefinite ones, which the script promotes.
 func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
 		p.Steps, notes = p.Steps.Endless()
@@ -63,7 +65,8 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 	return notes
 }
 
-// Plan refuses courses of which nobody can tell when the autoscaler looks.
+// Plan simulates the update with the HPA. It rejects parameters whose result would depend on when
+// the HPA syncs.
 func (p *AutoscaledParams) Plan(on runner.Setting) *runner.Plan {
 	c := p.play(on.Rules)
 	c.RefuseIf(c.Machine.Status().Stable != runner.V2 || c.Machine.Missing(runner.V2), "steps", "with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
@@ -74,7 +77,7 @@ func (p *AutoscaledParams) Plan(on runner.Setting) *runner.Plan {
 	return plan
 }
 
-// Check also refuses a size at which the autoscaler does not rest.
+// Check validates the parameters. The HPA must be stable at the initial replica count.
 func (p *AutoscaledParams) Check(on runner.Setting) error {
 	if _, timed := p.Steps.Endless(); timed != nil {
 		return scenario.Refuse("steps", "%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
@@ -94,16 +97,16 @@ func (p *AutoscaledParams) Check(on runner.Setting) error {
 	return p.Params.Check(on)
 }
 
-// hpaSetupTime is how long the autoscaler takes to learn of Rollouts and to come to rest. In runs
-// it was 20 s.
+// hpaSetupTime is how long the HPA controller takes to discover the Rollout resource and settle, as
+// measured in real runs.
 const hpaSetupTime = 20 * time.Second
 
 func (AutoscaledScenario) Expected(params any) time.Duration {
 	return estimateHPADuration(params.(*AutoscaledParams).Plan(runner.SettingOf(scenario.Input{})))
 }
 
-// estimateHPADuration is the time of the plan, with half a period before each command and a whole one
-// for each answer of the autoscaler.
+// estimateHPADuration returns the plan's duration plus half an HPA sync period before each command
+// and a full period for each scaling decision.
 func estimateHPADuration(plan *runner.Plan) time.Duration {
 	d := plan.Expected() + hpaSetupTime
 	for _, stop := range plan.Stops {

@@ -13,25 +13,25 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// stubMetricsNote is a caveat of every report.
+// stubMetricsNote is a caveat that every canary-autoscaled report includes.
 const stubMetricsNote = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
 
-// Series beside those of the Rollout and of the autoscaler.
+// Names of the series that canary-autoscaled adds.
 const (
-	AverageLoad    = "average" // load of a pod as the autoscaler computed it
-	ExcessReplicas = "excess"  // replicas above those that the greater load needs
+	AverageLoad    = "average" // load per pod, as computed by the HPA
+	ExcessReplicas = "excess"  // replicas beyond those that the higher load needs
 )
 
 const excessSentence = "replicas above those that the greater of both loads needs; by default none"
 
-// Guards are those of a canary, and one of the autoscaler.
+// Guards returns the canary guards and the guard on excess replicas.
 func (s AutoscaledScenario) Guards() map[string]string {
 	out := s.Base.Guards()
 	out[ExcessReplicas] = excessSentence
 	return out
 }
 
-// ask adds what the autoscaler does to what the Rollout does.
+// addHPAPrediction adds the HPA's claims, series, guard and chart panel to out.
 func (p *AutoscaledParams) ask(plan *runner.Plan, on runner.Setting, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(on.Versions))
 	k := autoscaling.Key{Rules: rules}
@@ -40,7 +40,7 @@ func (p *AutoscaledParams) ask(plan *runner.Plan, on runner.Setting, out *judge.
 	out.Definitions = append(out.Definitions, p.definitions()...)
 	out.Claims = append(out.Claims, plan.Takes("replicas", "spec.replicas takes exactly these values, in this order", runner.Wanted, rollouts.RuleScaleStatus, rollouts.RuleScaling))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
-	// Pods of two versions beside each other are taken for a size.
+	// The HPA counts the pods of both versions as the current size, so it can overshoot.
 	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.needed()))
 	out.Guards = append(out.Guards, judge.Guard{
 		ID: ExcessReplicas, Sentence: excessSentence, Basis: k.Basis(hpa.RuleStatusSize), Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.Drilled(),
@@ -59,14 +59,14 @@ func (p *AutoscaledParams) definitions() []series.Definition {
 	)
 }
 
-// needed is how many replicas the greater load needs.
+// neededReplicas returns how many replicas the higher of the two loads needs.
 func (p *AutoscaledParams) needed() int {
 	load := (max(p.Load, p.NewLoad) + 99) / 100
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
-// earlyWeightClaims is the greatest weight after the load has changed and before v1 has the pods that
-// it gets for that, if it lacks any.
+// earlyWeightClaims claims the highest canary weight between the load change and v1 reaching its
+// new size. It returns nil if v1 needs no more pods.
 func earlyWeightClaims(p *runner.Plan) []judge.Claim {
 	legs := p.Legs()
 	legs = legs[slices.IndexFunc(legs, func(l rollouts.Leg) bool { return l.Title == stepLoad }):]
@@ -85,7 +85,7 @@ func earlyWeightClaims(p *runner.Plan) []judge.Claim {
 		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
 }
 
-// hpaClaims are those about the autoscaler.
+// hpaClaims returns the claims about the HPA's own behavior.
 func hpaClaims(p *runner.Plan, k autoscaling.Key) []judge.Claim {
 	desired, looks := p.In(p.Trace, p.Drilled(), runner.Wanted), autoscaling.Syncs(p.Quiet)
 	desired.Of = autoscaling.Desired

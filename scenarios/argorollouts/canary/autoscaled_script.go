@@ -12,25 +12,25 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// hpaSyncTimeout is how long a sync is waited for.
+// hpaSyncTimeout is how long the script waits for an HPA sync.
 const hpaSyncTimeout = 4 * autoscaling.SyncPeriod
 
-// hpaScript is a run under way.
+// hpaScript holds the state of a canary-autoscaled run.
 type hpaScript struct {
 	*AutoscaledParams
 	*runner.Script
 	readings autoscaling.Readings
 }
 
-// Script brings v1 up under an autoscaler and plays the course.
+// Script deploys v1, creates the HPA and applies the planned moves.
 func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	s := &hpaScript{AutoscaledParams: params.(*AutoscaledParams), Script: runner.NewScript(params, st), readings: autoscaling.Readings{Stage: st}}
 	s.Instead = s.make
 	return s.readings.During(ctx, s.Load, func(ctx context.Context) error { return s.Run(ctx, runner.Step{Name: "autoscale", Do: s.autoscale}) })
 }
 
-// make leaves scaling to the autoscaler. Each command comes right after a look of it, so that
-// it does not look again while ReplicaSets change.
+// sendMove applies a move but leaves scaling to the HPA. It sends each command right after an HPA
+// sync, so that no sync happens while the ReplicaSets change.
 func (s *hpaScript) make(ctx context.Context, stop rollouts.Stop) error {
 	switch scales := stop.Move.Act == rollouts.ActReplicas; {
 	case scales && stop.Title == stepLoad:
@@ -38,7 +38,7 @@ func (s *hpaScript) make(ctx context.Context, stop rollouts.Stop) error {
 		if err := s.readings.Load(ctx, s.NewLoad); err != nil || leg.Start.Replicas != stop.Move.Count {
 			return err
 		}
-		return cmp.Or(s.look(ctx), s.look(ctx)) // it is to leave the size alone, and has two looks to do otherwise
+		return cmp.Or(s.look(ctx), s.look(ctx)) // no scaling is predicted; two syncs give the HPA a chance to scale anyway
 	case scales:
 		return nil
 	case isUserCommand(stop):
@@ -49,7 +49,7 @@ func (s *hpaScript) make(ctx context.Context, stop rollouts.Stop) error {
 	return s.Send(ctx, stop.Move)
 }
 
-// look waits until the autoscaler has looked once more.
+// waitForSync waits for the next HPA sync.
 func (s *hpaScript) look(ctx context.Context) error {
 	var before series.Value
 	s.Each(autoscaling.Autoscalers, func(v *series.View) { before, _ = autoscaling.Reading(autoscaling.Counted)(v) })
@@ -59,7 +59,7 @@ func (s *hpaScript) look(ctx context.Context) error {
 	})
 }
 
-// autoscale makes the autoscaler and waits until it rests at the replicas that are there.
+// createHPA creates the HPA and waits until it is stable at the current replica count.
 func (s *hpaScript) autoscale(ctx context.Context) error {
 	hpa, err := autoscaling.Autoscaler("rollback/autoscaler.yaml", s.Stage.Namespace, s.MinReplicas, s.MaxReplicas)
 	if err != nil {

@@ -10,19 +10,19 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// stepLoad is the step in which the load changes and the autoscaler answers.
+// stepLoad is the step in which the load changes and the HPA reacts.
 const stepLoad = "the load changes"
 
-// newestHPARules are the rules of all courses.
+// newestHPARules are the HPA model rules that every simulation uses.
 var newestHPARules, _ = hpa.RulesFor("newest")
 
-// autoscaler is that of the parameters when it first looks.
+// initialHPA returns the HPA model before its first sync.
 func (p *AutoscaledParams) autoscaler() hpa.Autoscaler {
 	return newestHPARules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 }
 
-// A hpaTimeline is one in which an autoscaler has its say: whenever the Rollout is at rest it
-// looks, and what it changes is a leg of its own.
+// hpaTimeline is a Timeline with a simulated HPA. The HPA syncs whenever the Rollout is idle, and
+// each scaling decision becomes a phase of its own.
 type hpaTimeline struct {
 	*Course
 	autoscaler hpa.Autoscaler
@@ -51,21 +51,21 @@ func (p *AutoscaledParams) play(rules rollouts.Rules) *hpaTimeline {
 	return c
 }
 
-// turn makes a move, and lets the autoscaler look once it is over.
+// applyAndSync adds a phase for mv and then syncs the HPA.
 func (c *hpaTimeline) turn(name string, mv rollouts.Move) {
 	c.Turn(name, mv)
 	c.look()
 }
 
-// grow lets the pods of a version become ready, if any is missing.
+// grow makes all pods of version ready, if any is not.
 func (c *hpaTimeline) grow(name, version string) {
 	if c.Machine.Missing(version) {
 		c.growTo(name, version, 0)
 	}
 }
 
-// share lets pods of v1 become ready until one is missing of those that the rest of the
-// traffic needs (rollout/trafficrouting.go:138, v1.8.2), and then that one.
+// readyStableToThreshold makes v1 pods ready in two phases: up to one fewer than the stable traffic
+// share needs (rollout/trafficrouting.go:138, v1.8.2), and then that last pod.
 func (c *hpaTimeline) share() {
 	rules := c.Machine.Rules()
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
@@ -77,8 +77,8 @@ func (c *hpaTimeline) share() {
 	}
 }
 
-// growTo lets pods become ready up to a number, 0 for all. That takes longer than the
-// autoscaler waits, so it must want nothing meanwhile.
+// growTo makes pods ready up to the given count, or all if it is 0. That takes longer than an HPA
+// sync period, so growTo rejects parameters with which the HPA would scale in between.
 func (c *hpaTimeline) growTo(name, version string, most int) {
 	before := len(c.Play().Rows)
 	c.Ramp(name, version, most)
@@ -89,7 +89,7 @@ func (c *hpaTimeline) growTo(name, version string, most int) {
 	c.look()
 }
 
-// look is what the autoscaler makes of the Rollout at rest.
+// syncHPA syncs the HPA against the idle Rollout until the replica count stops changing.
 func (c *hpaTimeline) look() {
 	for {
 		before := c.autoscaler.Current
@@ -101,7 +101,7 @@ func (c *hpaTimeline) look() {
 	}
 }
 
-// change is another load and the first answer to it.
+// changeLoad sets a new load and applies the HPA's reaction.
 func (c *hpaTimeline) change(load hpa.External) {
 	c.load = load
 	c.autoscaler = c.autoscaler.SyncExternal(load, c.Play().Final().Pods())
@@ -109,18 +109,18 @@ func (c *hpaTimeline) change(load hpa.External) {
 	c.look()
 }
 
-// scale writes the size of the autoscaler into the Rollout.
+// scale adds a phase that writes the HPA's replica count to the Rollout.
 func (c *hpaTimeline) scale(name string) { c.Turn(name, rollouts.Scale(c.autoscaler.Current)) }
 
-// promote promotes pauses as long as the Rollout is in one, and lets v2 become ready
-// after each of which more says so.
+// promote promotes the Rollout while it is paused. After each promotion it stops if more returns
+// false, and otherwise makes the v2 pods ready.
 func (c *hpaTimeline) promote(more func() bool) {
 	for c.past() && more() {
 		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), runner.V2)
 	}
 }
 
-// past promotes a Rollout past its pause, if it is in one.
+// promoteIfPaused promotes the Rollout if it is paused, and reports whether it did.
 func (c *hpaTimeline) past() bool {
 	s := c.Machine.Status()
 	if !s.Paused {
@@ -130,13 +130,13 @@ func (c *hpaTimeline) past() bool {
 	return true
 }
 
-// pauses says whether any are left.
+// hasPausesLeft reports whether any remaining step is a pause.
 func (c *hpaTimeline) pauses() bool {
 	steps := c.Machine.Spec().Steps
 	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):], func(s rollouts.Step) bool { return s.Pause != nil })
 }
 
-// isUserCommand says whether a move is something that is done to the Rollout under the autoscaler.
+// isUserCommand reports whether the move is a deployment of v2 or a promotion.
 func isUserCommand(stop rollouts.Stop) bool {
 	return stop.Title == LegUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
 }

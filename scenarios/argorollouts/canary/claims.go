@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// claims are those of every course: weights and sizes, also leg by leg; what the selectors do;
-// how it ends, and that it stays so.
+// commonClaims returns the claims of every Timeline: weights and ReplicaSet sizes (overall and per
+// phase), Service selector changes, the final state, and that it stays unchanged.
 func claims(p *runner.Plan) (out []judge.Claim) {
 	if !p.Basic() {
 		out = append(out, p.Weights())
@@ -38,8 +38,9 @@ func claims(p *runner.Plan) (out []judge.Claim) {
 	return append(out, rest(p)...)
 }
 
-// within says what of weight and sizes changes in a leg; what does not is in the claims about
-// the whole course. What a delay brings may come in the leg before, on a slow machine.
+// phaseClaims claims the weights and sizes that change within one phase. The overall claims cover
+// those that do not change. Phases that only wait are skipped, because on a slow machine their
+// effect can occur during the previous phase.
 func within(p *runner.Plan, leg rollouts.Leg) (out []judge.Claim) {
 	if mv := leg.Move(); mv.Act == rollouts.ActElapse && mv.Version == "" {
 		return nil
@@ -56,11 +57,11 @@ func within(p *runner.Plan, leg rollouts.Leg) (out []judge.Claim) {
 	return out
 }
 
-// Slug makes an id of a leg's title.
+// ClaimID converts a phase title to a claim ID.
 func Slug(title string) string { return strings.ReplaceAll(title, " ", "-") }
 
-// selectors: how often the controller moves them. Where it does not come to rest only a
-// lower bound can be told, for each such leg.
+// selectorClaims claims how often the controller changes a Service selector. For phases with a
+// reconcile loop it claims only a lower bound.
 func selectors(p *runner.Plan, legs []rollouts.Leg) (out []judge.Claim) {
 	for _, leg := range legs {
 		if leg.Restless() {
@@ -72,18 +73,19 @@ func selectors(p *runner.Plan, legs []rollouts.Leg) (out []judge.Claim) {
 	}
 	n := p.Count(rollouts.EventSwitch)
 	check := judge.Count{Of: runner.Switches, Min: n, Max: n, Witness: runner.Logged, Window: p.Drilled()}
-	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) { // until its pods are gone, a pass or two
+	// the selector flaps for a reconcile or two until the aborted pods are gone
+	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) {
 		check.Max = judge.Unbounded
 	}
 	return append(out, p.Claim("switches", "how often the controller moves a Service's selector", check, rollouts.RuleServices, rollouts.RuleCanaryService, rollouts.RuleServiceBack))
 }
 
-// calmPasses is how many passes over a Rollout that is at rest are calm: those of the
-// last move, which the sampler of the next second sees, and a few that pods wake.
+// maxIdleReconciles is how many reconciles are allowed during the quiet period. It covers those of
+// the last move, which are sampled up to a second late, and a few that pod events trigger.
 const calmPasses = 15
 
-// rest: nothing moves after the end, and nobody tries to move anything. Where the model
-// says that the controller does not come to rest, that is the claim.
+// steadyStateClaims claims that nothing changes and nothing is written after the last move. If the
+// model predicts a reconcile loop, it claims the loop instead.
 func rest(p *runner.Plan) []judge.Claim {
 	quiet := p.Still("quiet", "nothing moves after the end", p.Moving()...)
 	grows := judge.Growth{Of: passes, Max: calmPasses, For: p.Quiet, Alive: runner.Alive, MaxSilence: runner.MaxSilence, Window: runner.During(runner.StepQuiet)}
@@ -96,13 +98,14 @@ func rest(p *runner.Plan) []judge.Claim {
 	}}
 }
 
-// Series beside those of every plan.
+// Names of the series that canary scenarios add.
 const (
 	passes  = "passes"
 	written = "written."
 )
 
-// Written are the series of the writes to some resources and to those that the traffic goes by.
+// WriteSeries returns the names of the series that track writes to the given resources and to the
+// traffic routing objects.
 func Written(p *runner.Plan, resources ...string) (out []string) {
 	if p.BySubsets() {
 		resources = append(resources, runner.VirtualServices, runner.DestinationRules)

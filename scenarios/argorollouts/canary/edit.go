@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// EditParams are the scenario's parameters.
+// EditParams holds the parameters of canary-steps-edited.
 type EditParams struct {
 	runner.Canary
 	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
@@ -19,13 +19,14 @@ type EditParams struct {
 	Quiet       scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of Params.Edit.
+// Values of EditParams.Edit.
 const (
 	EditSteps    = "steps"
 	EditReplicas = "replicas"
 )
 
-// EditScenario is canary-steps-edited.
+// EditScenario implements canary-steps-edited: it edits the steps or the replica count while the
+// canary is paused.
 type EditScenario struct{ runner.Base }
 
 func (EditScenario) Name() string { return "canary-steps-edited" }
@@ -42,7 +43,7 @@ func (EditScenario) Defaults() any {
 	}
 }
 
-// Check refuses edits that change nothing or that the model does not know.
+// Check rejects edits that change nothing or that the model does not support.
 func (p *EditParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
@@ -64,7 +65,7 @@ func (p *EditParams) Check(on runner.Setting) error {
 	return nil
 }
 
-// Plan is the moves of the edit.
+// Plan simulates the update up to its first pause, the edit, and the remaining promotions.
 func (p *EditParams) Plan(on runner.Setting) *runner.Plan {
 	edit, steps, back := p.scaled(p.NewReplicas), p.Steps, runner.List{}
 	if p.Edit == EditSteps {
@@ -75,7 +76,7 @@ func (p *EditParams) Plan(on runner.Setting) *runner.Plan {
 	return runner.Listed(on, p.Spec(), p.Quiet, nil, p.ToPause(runner.V2), edit, runner.Promotions(steps), p.Gone(), back)
 }
 
-// scaled changes spec.replicas and then lets as many pods of both versions be ready.
+// scaleMoves returns moves that set spec.replicas and allow that many ready pods in both versions.
 func (p *EditParams) scaled(replicas int) runner.List {
 	return runner.List{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
 }

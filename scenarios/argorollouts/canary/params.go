@@ -1,5 +1,6 @@
-// Package canary holds what the scenarios of a canary update share: a Rollout whose v1 is stable
-// goes on to v2, stops somewhere, and something happens to it. Their claims go leg by leg.
+// Package canary implements the scenarios about canary updates. In each one, a Rollout with a
+// stable v1 starts an update to v2, and then something happens to it: an abort, a promotion, an
+// edit, autoscaling or another deployment. Each scenario has a Markdown page in this directory.
 package canary
 
 import (
@@ -13,14 +14,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Base is that of scenarios whose parameters embed Params.
+// Base implements the shared methods of scenarios whose parameters embed Params.
 type Base struct{ runner.Base }
 
 var guards = runner.Guards{{Name: runner.Overload, Is: runner.Overload}, {Name: runner.Missing, Is: runner.MissingPercent}, {Name: "nowhere", Is: runner.Nobody}}
 
 func (Base) Guards() map[string]string { return guards.Names() }
 
-// Params are the parameters that the scenarios share.
+// Params holds the parameters shared by the scenarios that are built on a Timeline.
 type Params struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"0" max:"200" doc:"replicas of the Rollout"`
@@ -28,11 +29,12 @@ type Params struct {
 	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	Ramp                 scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"` // a controller on a busy machine still follows 200 ms
-	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	// a controller on a busy machine can still keep up with 200 ms
+	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
+	Quiet scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// DefaultParams is an update that goes to half of the traffic and waits.
+// DefaultParams returns an update that pauses at 50 % of the traffic.
 func DefaultParams() Params {
 	return Params{
 		Replicas: 10, Routing: string(rollouts.RoutingServices),
@@ -41,16 +43,16 @@ func DefaultParams() Params {
 	}
 }
 
-// Remarks are those on the steps and on the manifest.
+// Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
 
-// Check refuses what the controller would refuse, before anything starts.
+// Check rejects parameters that the controller would reject, before the run starts.
 func (p *Params) Check(runner.Setting) error {
 	return cmp.Or(p.Steps.Check(), p.checkBasic())
 }
 
-// Model is the part of the Rollout that the model reads, with an abortScaleDownDelaySeconds that
-// -1 leaves unset. A version that was replaced goes as soon as it can.
+// Model returns the Rollout spec for the model. abortDelay sets abortScaleDownDelaySeconds, and -1
+// leaves it unset. Old ReplicaSets are scaled down after the minimum delay of one second.
 func (p *Params) Model(abortDelay int) rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
@@ -58,7 +60,7 @@ func (p *Params) Model(abortDelay int) rollouts.Spec {
 	}
 }
 
-// checkBasic follows the controller's own validation of a canary without traffic routing
+// checkBasic mirrors the controller's validation of a canary without traffic routing
 // (pkg/apis/rollouts/validation/validation.go:286-333, v1.8.2).
 func (p *Params) checkBasic() error {
 	if rollouts.Routing(p.Routing) != rollouts.RoutingNone {

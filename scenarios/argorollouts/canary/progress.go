@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// ProgressParams are the scenario's parameters.
+// ProgressParams holds the parameters of canary-progress.
 type ProgressParams struct {
 	Params
 	Deadline      int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
@@ -20,17 +20,18 @@ type ProgressParams struct {
 	Enough        int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
 }
 
-// Values of Params.Threshold.
+// Values of ProgressParams.Threshold.
 const (
 	ThresholdNone    = "none"
 	ThresholdPods    = "pods"
 	ThresholdPercent = "percent"
 )
 
-// progressAbortDelay is abortScaleDownDelaySeconds of the Rollout.
+// progressAbortDelay is the Rollout's abortScaleDownDelaySeconds.
 const progressAbortDelay = 5
 
-// ProgressScenario is canary-progress.
+// ProgressScenario implements canary-progress: some pods of an update stay unready. It shows when
+// the update proceeds anyway, when it times out, and which events the controller logs.
 type ProgressScenario struct{ Base }
 
 func (ProgressScenario) Name() string { return "canary-progress" }
@@ -45,7 +46,8 @@ func (ProgressScenario) Defaults() any {
 
 const phaseDeadline = "progress deadline"
 
-// Plan refuses a number of ready pods that the update never has.
+// Plan simulates the stalled update. It rejects a ready count above the canary's size in its first
+// step.
 func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
 	spec := p.Model(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.Deadline, p.DeadlineAbort
@@ -76,11 +78,11 @@ func (p *ProgressParams) Plan(on runner.Setting) *runner.Plan {
 	})
 }
 
-// maxDeadlineLag is how much later than the deadline the controller may look: it asks to be woken a
-// second after it, and the retry limiter may add to that.
+// maxDeadlineLag is how late the controller may notice the progress deadline. It requeues the
+// Rollout for one second after the deadline, and retry backoff can add to that.
 const maxDeadlineLag = 10 * time.Second
 
-// deadlineClaim claims when it is seen, or that it never is.
+// deadlineClaim claims when the Rollout becomes Degraded, or that it never does.
 func deadlineClaim(p *runner.Plan) judge.Claim {
 	rules := []rollouts.Rule{rollouts.RuleTimedOut, rollouts.RuleProgressing, rollouts.RulePhase}
 	degraded := judge.Cond{Series: runner.Phase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}

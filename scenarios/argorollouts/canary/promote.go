@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// PromoteParams are the scenario's parameters.
+// PromoteParams holds the parameters of canary-promote.
 type PromoteParams struct {
 	Params
 	Command    string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
@@ -15,7 +15,7 @@ type PromoteParams struct {
 	AbortDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
 }
 
-// Values of Params.When.
+// Values of PromoteParams.When.
 const (
 	PromoteWhilePaused  = "paused"
 	PromoteWhileScaling = "scaling"
@@ -23,12 +23,13 @@ const (
 	PromoteWhileAborted = "aborted"
 )
 
-// promoteCommands are the acts that Params.Command stands for.
+// promoteCommands maps each value of PromoteParams.Command to its model action.
 var promoteCommands = map[string]rollouts.Act{
 	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll,
 }
 
-// PromoteScenario is canary-promote.
+// PromoteScenario implements canary-promote: it sends one of the kubectl plugin's promote commands
+// at a chosen point of an update.
 type PromoteScenario struct{ Base }
 
 func (PromoteScenario) Name() string { return "canary-promote" }
@@ -43,7 +44,7 @@ func (PromoteScenario) Defaults() any {
 	return p
 }
 
-// Plan refuses steps in which the moment of the command does not come.
+// Plan simulates the promotion. It rejects steps that never reach the state that When requires.
 func (p *PromoteParams) Plan(on runner.Setting) *runner.Plan {
 	c := NewCourse(on.Rules, p.Model(p.AbortDelay))
 	c.RefuseIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")

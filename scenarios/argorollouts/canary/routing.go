@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// RoutingParams are the scenario's parameters.
+// RoutingParams holds the parameters of canary-routing.
 type RoutingParams struct {
 	runner.Canary
 	Routes          string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
@@ -20,7 +20,7 @@ type RoutingParams struct {
 	Quiet           scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of Params.Course.
+// Values of RoutingParams.Variant.
 const (
 	RoutingPromoted       = "promoted"
 	RoutingThirdVersion   = "third"
@@ -29,7 +29,7 @@ const (
 	RoutingStableDegraded = "degraded"
 )
 
-// Values of Params.Header.
+// Values of RoutingParams.Header.
 const (
 	HeaderRouteNone    = "none"
 	HeaderRouteFirst   = "first"
@@ -37,10 +37,11 @@ const (
 	HeaderRouteRemoved = "removed"
 )
 
-// RoutesOmitted is a value of Params.Routes.
+// RoutesOmitted is the value of RoutingParams.Routes for a Rollout that lists no routes.
 const RoutesOmitted = "omitted"
 
-// RoutingScenario is canary-routing.
+// RoutingScenario implements canary-routing: it checks canary weights with an unlisted route, two
+// VirtualServices, a managed header route, or an edit by another client.
 type RoutingScenario struct{ runner.Base }
 
 func (RoutingScenario) Name() string { return "canary-routing" }
@@ -55,7 +56,8 @@ func (RoutingScenario) Defaults() any {
 	return &RoutingParams{Canary: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone, Course: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
 }
 
-// Check refuses what the script's objects do not show, and edits that change nothing.
+// Check rejects combinations that the built-in manifests do not cover, and edits that change
+// nothing.
 func (p *RoutingParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
@@ -75,9 +77,9 @@ func (p *RoutingParams) Check(on runner.Setting) error {
 	return nil
 }
 
-// steps are those of the Rollout, with a promotion for each of their pauses. A setCanaryScale
-// holds until the next, so one for the first weight follows that of one pod, and then one that
-// lets it go.
+// steps returns the Rollout's steps, including any header route, and one promotion for each pause.
+// A setCanaryScale stays in effect until the next one. The scale to one pod is therefore followed
+// by a scale to the first weight, and then by matchTrafficWeight.
 func (p *RoutingParams) steps() ([]rollouts.Step, runner.List) {
 	given, promotions, header := p.Steps.Model(), runner.Promotions(p.Steps), rollouts.Step{Header: rollouts.HeaderSet}
 	before := []rollouts.Step{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
@@ -93,7 +95,7 @@ func (p *RoutingParams) steps() ([]rollouts.Step, runner.List) {
 	return append(before, given[1:]...), append(promotions, rollouts.Do(rollouts.ActPromote))
 }
 
-// Plan is the moves of the course.
+// Plan simulates the moves of the selected variant.
 func (p *RoutingParams) Plan(on runner.Setting) *runner.Plan {
 	var drill, promotions runner.List
 	spec := p.Spec()
@@ -114,8 +116,8 @@ func (p *RoutingParams) Plan(on runner.Setting) *runner.Plan {
 	return runner.Listed(on, spec, p.Quiet, nil, drill, promotions, p.Gone())
 }
 
-// toPause deploys a version, lets its first pods become ready one by one, and those that
-// come later as they come.
+// movesToFirstPause returns moves that deploy version and make its first pods ready one by one.
+// Pods created later become ready immediately.
 func (p *RoutingParams) toPause(version string) runner.List {
 	first := p.First(p.Steps)
 	if p.Header == HeaderRouteScaled || p.Header == HeaderRouteRemoved {

@@ -8,14 +8,16 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// SizesParams are the scenario's parameters.
+// SizesParams holds the parameters of canary-sizes.
 type SizesParams struct {
 	Params
 	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"pods above the replicas that the basic canary may have; -1 leaves it unset, that is 25 %"`
 	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
 }
 
-// SizesScenario is canary-sizes.
+// SizesScenario implements canary-sizes: it runs an update through all steps and checks the
+// ReplicaSet sizes that result from the weight, setCanaryScale, minPodsPerReplicaSet, maxSurge and
+// maxUnavailable.
 type SizesScenario struct{ Base }
 
 func (SizesScenario) Name() string { return "canary-sizes" }
@@ -31,7 +33,7 @@ func (SizesScenario) Defaults() any {
 	return p
 }
 
-// Plan walks the steps: each pause without end is promoted once its pods are there.
+// Plan simulates all steps. It promotes each indefinite pause once that step's pods are ready.
 func (p *SizesParams) Plan(on runner.Setting) *runner.Plan {
 	spec := p.Model(-1)
 	spec.MaxSurge, spec.MaxUnavailable = runner.Set(p.MaxSurge), runner.Set(p.MaxUnavailable)

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// SupersededParams are the scenario's parameters.
+// SupersededParams holds the parameters of canary-superseded.
 type SupersededParams struct {
 	runner.Canary
 	Course         string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
@@ -18,7 +18,7 @@ type SupersededParams struct {
 	Quiet          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of Params.Course.
+// Values of SupersededParams.Variant.
 const (
 	SupersededByV3           = "third"
 	SupersededByV3ThenV2     = "third-then-second"
@@ -28,7 +28,8 @@ const (
 	SupersededStableDegraded = "degraded"
 )
 
-// SupersededScenario is canary-superseded.
+// SupersededScenario implements canary-superseded: while a canary is paused, it deploys a third
+// version or the first one again, optionally with unready stable pods.
 type SupersededScenario struct{ runner.Base }
 
 func (SupersededScenario) Name() string { return "canary-superseded" }
@@ -41,7 +42,7 @@ func (SupersededScenario) Defaults() any {
 	return &SupersededParams{Canary: runner.DefaultCanary(), Course: SupersededByV3, Quiet: scenario.Duration(10 * time.Second)}
 }
 
-// Check refuses courses that their parameters leave without a meaning.
+// Check rejects parameters that make no sense for the selected variant.
 func (p *SupersededParams) Check(on runner.Setting) error {
 	if err := p.Canary.Check(on); err != nil {
 		return err
@@ -59,7 +60,7 @@ func (p *SupersededParams) Check(on runner.Setting) error {
 	return nil
 }
 
-// Plan is the moves of the course.
+// Plan simulates the moves of the selected variant.
 func (p *SupersededParams) Plan(on runner.Setting) *runner.Plan {
 	var setUp, drill runner.List
 	spec := p.Spec()
@@ -83,13 +84,13 @@ func (p *SupersededParams) Plan(on runner.Setting) *runner.Plan {
 	return runner.Listed(on, spec, p.Quiet, setUp, drill)
 }
 
-// again are the moves that apply a version again whose pods are gone, and promote it.
+// redeployMoves returns moves that redeploy and promote a version that has been scaled to zero.
 func (p *SupersededParams) again(version string) runner.List {
 	return slices.Concat(runner.List{rollouts.Ready(version, 0), rollouts.Deploy(version)}, runner.OneByOne(version, 0, p.Replicas), runner.Promotions(p.Steps))
 }
 
-// back are the moves that apply the first version again. The pods that
-// dynamicStableScale has taken from it become ready one by one.
+// revertMoves returns moves that redeploy v1. Pods that dynamicStableScale had removed from v1
+// become ready one by one.
 func (p *SupersededParams) back() runner.List {
 	out := runner.List{rollouts.Deploy(runner.V1)}
 	if !p.DynamicStableScale {
@@ -99,8 +100,8 @@ func (p *SupersededParams) back() runner.List {
 	return slices.Concat(runner.List{rollouts.Ready(runner.V1, left)}, out, runner.OneByOne(runner.V1, left, p.Replicas))
 }
 
-// missing takes pods of the first version away, or gives all of them back; nothing where
-// the course has none missing.
+// missingPodMoves returns a move that leaves the given number of v1 pods unready; 0 restores all.
+// It returns nil if MissingPods is 0.
 func (p *SupersededParams) missing(pods int) runner.List {
 	if p.MissingPods == 0 {
 		return nil

@@ -10,20 +10,21 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// AbortParams are the scenario's parameters.
+// AbortParams holds the parameters of rollback-window-abort.
 type AbortParams struct {
 	Params
 	Escape   string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
 	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
 
-// Values of Params.Escape.
+// Values of AbortParams.Escape.
 const (
 	EscapeAbort       = "abort"
 	EscapePromoteFull = "promote-full"
 )
 
-// AbortScenario is rollback-window-abort.
+// AbortScenario implements rollback-window-abort: it sends abort or promote --full during a
+// rollback inside rollbackWindow.
 type AbortScenario struct{ Base }
 
 func (AbortScenario) Name() string { return "rollback-window-abort" }
@@ -36,7 +37,7 @@ func (AbortScenario) Defaults() any {
 	return &AbortParams{Params: DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
 }
 
-// Check also refuses an abort at a weight that the model never reaches.
+// Check validates the parameters and rejects an abort at a weight that the model never reaches.
 func (p *AbortParams) Check(on runner.Setting) error {
 	if err := p.Params.Check(on); err != nil || p.Escape != EscapeAbort {
 		return err
@@ -50,7 +51,8 @@ func (p *AbortParams) Check(on runner.Setting) error {
 	return nil
 }
 
-// Plan claims of an abort whether it lasts, and whether anybody is told.
+// Plan simulates the intervention. For an abort it also claims whether the abort persists and
+// whether an event or a condition reports it.
 func (p *AbortParams) Plan(on runner.Setting) *runner.Plan {
 	if p.Escape == EscapePromoteFull {
 		return p.With(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})

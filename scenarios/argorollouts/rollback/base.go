@@ -11,22 +11,23 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Base is that of scenarios whose parameters embed Params.
+// Base implements the shared methods of scenarios whose parameters embed Params.
 type Base struct{ runner.Base }
 
 func (p *Params) shared() *Params { return p }
 
 func shared(params any) *Params { return params.(interface{ shared() *Params }).shared() }
 
-// Needs: pods that take their time to become ready.
+// Needs requires a service mesh and pods that take time to become ready.
 func (Base) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.StartupTime, cluster.Mesh}
 }
 
-// MostPods is both versions at full size.
+// MostPods returns the peak pod count: both versions at full size.
 func (Base) MostPods(params any) int { return 2 * shared(params).Replicas }
 
-// Components: where requests can be sent, istiod tells the client the weights.
+// Components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
+// the client.
 func (Base) Components(on cluster.Capabilities) []string {
 	if on.Has(cluster.Traffic) {
 		return []string{scenario.ArgoRollouts, scenario.Istiod}
@@ -42,10 +43,10 @@ func (Base) Guards() map[string]string {
 	return names
 }
 
-// stepBefore is the time in which requests are sent before the rollback, to compare with.
+// stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
 const stepBefore, before = "before", 5 * time.Second
 
-// Script makes the moves, under requests where those can be sent.
+// Script applies the moves, and sends requests meanwhile if the cluster supports it.
 func (Base) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p, s := shared(params), runner.NewScript(params, st)
 	if !p.Sends(st.On) {

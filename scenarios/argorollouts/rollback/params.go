@@ -1,5 +1,6 @@
-// Package rollback holds what the rollback scenarios share: a canary Rollout
-// behind Istio that goes from version v1 to v2 and back to v1, on real pods under requests.
+// Package rollback implements the scenarios rollback-window and rollback-window-abort. A canary
+// Rollout behind Istio is updated from v1 to v2 and then rolled back to v1. On clusters with real
+// pods, a client sends requests during the rollback.
 package rollback
 
 import (
@@ -13,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the parameters that the rollback scenarios share.
+// Params holds the parameters that the rollback scenarios share.
 type Params struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
@@ -24,8 +25,9 @@ type Params struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	OldReplicaSet        string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
-	Ramp                 scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"` // a controller on a busy machine still follows 200 ms
-	Quiet                scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
+	// a controller on a busy machine can still keep up with 200 ms
+	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
+	Quiet scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
 	scenario.Requests
 }
 
@@ -35,30 +37,30 @@ const (
 	OldRunning = "running"
 )
 
-// DefaultParams is the incident that the scenario is named for: twenty pods,
-// two at the least, five percent, a pause, everything.
+// DefaultParams reproduces the incident that the scenario is based on: 20 pods,
+// minPodsPerReplicaSet 2, and the steps 5 %, pause, 100 %.
 func DefaultParams() Params {
 	return Params{
 		Replicas: 20, MinPodsPerReplicaSet: 2, Routing: string(rollouts.RoutingServices), RollbackWindow: 3,
 		Steps:          rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseFor(time.Second), rolloutspec.SetWeight(100)},
 		ScaleDownDelay: 1, OldReplicaSet: OldGone,
 		Ramp: scenario.Duration(time.Second), Quiet: scenario.Duration(10 * time.Second),
-		// Each pod takes 60 requests a second: with ten pods three times its share,
-		// with the twenty of the incident six times. Twelve at a time, so that a node
-		// that holds a pod up for a moment makes it refuse none.
+		// Each pod can serve 60 requests per second. That is three times its normal load with 10
+		// pods, and six times with the incident's 20. A concurrency of 12 keeps a pod from
+		// rejecting requests when its node stalls it briefly.
 		Requests: scenario.Requests{Rate: 200, Concurrency: 12, Work: scenario.Duration(200 * time.Millisecond)},
 	}
 }
 
-// Sends says whether requests are sent on such a cluster: without pods nobody
-// would answer any, and a client does not begin before somebody can.
+// SendsRequests reports whether the run sends requests on a cluster with the given capabilities. It
+// never does with zero replicas, because the client starts only once a pod can respond.
 func (p Params) Sends(on cluster.Capabilities) bool { return p.Replicas > 0 && p.Requests.Sends(on) }
 
-// Remarks are those on the steps and on the manifest.
+// Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
 
-// Check refuses what the controller would refuse, and what leaves the scenario
-// without an end, before anything starts.
+// Check rejects parameters that the controller would reject or with which the scenario would never
+// finish.
 func (p *Params) Check(on runner.Setting) error {
 	if p.OldReplicaSet == OldRunning && p.ScaleDownDelay < 30 {
 		return scenario.Refuse("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30", p.ScaleDownDelay)
@@ -69,7 +71,7 @@ func (p *Params) Check(on runner.Setting) error {
 	return cmp.Or(p.Steps.Check(), p.Requests.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }
 
-// spec is the part of the Rollout that the model reads.
+// spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Routing: rollouts.Routing(p.Routing),

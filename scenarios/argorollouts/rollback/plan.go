@@ -14,10 +14,11 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Plan is the rollback that nobody interferes with.
+// Plan simulates a rollback without any intervention.
 func (p *Params) Plan(on runner.Setting) *runner.Plan { return p.With(on, rollouts.RollbackOptions{}) }
 
-// With is the rollback with a way out. Pauses without an end are promoted, as an operator would.
+// PlanWith simulates a rollback with the intervention in opts, such as an abort. It promotes
+// indefinite pauses, as an operator would.
 func (p *Params) With(on runner.Setting, opts rollouts.RollbackOptions) *runner.Plan {
 	opts.OldStillUp, opts.PromotePauses = p.OldReplicaSet == OldRunning, true
 	plan := runner.NewPlan(rollouts.RollbackWindow(on.Rules, p.spec(), opts), p.Quiet)
@@ -25,7 +26,7 @@ func (p *Params) With(on runner.Setting, opts rollouts.RollbackOptions) *runner.
 	if plan.Invalid != "" {
 		plan.Refused = scenario.Refuse("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.Invalid)
 	}
-	// Real pods that start together become ready one by one, as the script makes simulated ones.
+	// Make real pods that start together become ready one by one, like the simulated pods.
 	plan.App = driver.App{ReadyEvery: plan.Ramp, ReadySlots: max(p.Replicas, 1), Concurrency: p.Concurrency, Work: p.Work.Std(), HashLabel: v1alpha1.DefaultRolloutUniqueLabelKey}
 	plan.Ask = func(out *judge.Prediction) {
 		out.Claims = claims(plan, on.On)
@@ -36,7 +37,8 @@ func (p *Params) With(on runner.Setting, opts rollouts.RollbackOptions) *runner.
 	return plan
 }
 
-// claims: what the traffic did, what the ReplicaSets did, how it ended, and that it stayed so.
+// rollbackClaims claims the weights, the ReplicaSet sizes, the final state, and that it stays
+// unchanged.
 func claims(p *runner.Plan, on cluster.Capabilities) []judge.Claim {
 	return slices.Concat([]judge.Claim{p.Weights(), p.Sizes("canary-sizes", runner.V1), p.Sizes("stable-sizes", runner.V2)}, exposure(p, on), []judge.Claim{
 		p.Promotion(),
@@ -48,11 +50,11 @@ func claims(p *runner.Plan, on cluster.Capabilities) []judge.Claim {
 	})
 }
 
-// exposure is the greatest weight before the canary is whole, where the model
-// passes through such a state at all.
+// exposureClaims claims the highest weight before all canary pods are available, or that the canary
+// is fully available throughout.
 func exposure(p *runner.Plan, on cluster.Capabilities) []judge.Claim {
 	replicas := p.Spec.Replicas
-	if replicas == 0 { // there is nothing to expose, and nothing to say
+	if replicas == 0 { // no pod can be overloaded
 		return nil
 	}
 	if p.Start.Available[runner.V1] >= replicas && !slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Available[runner.V1] < replicas }) {

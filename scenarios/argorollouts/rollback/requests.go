@@ -12,21 +12,22 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Series of runs with requests.
+// Names of the series in runs that send requests.
 const (
 	StatusWeight = "status-weight"    // canary weight in the Rollout's status, percent
-	Rest         = "delivered-stable" // stable weight as istiod delivered it, percent
-	Delivered    = "delivered"        // canary weight as istiod delivered it, percent
-	Meant        = "meant"            // share of the requests that is meant for v1, percent
+	Rest         = "delivered-stable" // stable weight that istiod delivered, percent
+	Delivered    = "delivered"        // canary weight that istiod delivered, percent
+	Meant        = "meant"            // share of the requests that should go to v1, percent
 )
 
-// requests are those that are sent during a plan.
+// requestPredictor predicts what happens to the requests that are sent during a rollback.
 type requests struct {
 	*runner.Plan
 	scenario.Requests
 }
 
-// ask adds what they tell; their panels come before the others, as what users saw.
+// addTo adds the request claims, guards and measurements to out. The request panels come first in
+// the chart because they show the impact on users.
 func (k requests) ask(out *judge.Prediction, limits map[string]float64) {
 	out.Claims, out.Guards, out.Measures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.Definitions = append(out.Definitions, k.definitions()...)
@@ -34,14 +35,15 @@ func (k requests) ask(out *judge.Prediction, limits map[string]float64) {
 		judge.Line{Series: runner.Weight, Label: "VirtualService"}, judge.Line{Series: Delivered, Label: "istiod"}), out.Chart.Panels...)
 }
 
-// definitions are the series of requests and of the weight on its way to them.
+// definitions returns the series for the requests and for the weight at each point between the
+// controller and the client.
 func (k requests) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.StatusWeight(StatusWeight),
 		{Name: Rest, Unit: "%", Doc: "stable weight as istiod delivered it", Sample: &series.FromSample{
 			Series: recording.DeliveredWeight, Labels: map[string]string{"route": runner.Route, "target": k.target(runner.StableService, runner.StableSubset)}, Resource: recording.Delivered,
 		}},
-		// What the stable target does not get: istiod leaves a target of weight 0 out.
+		// Derive it from the stable weight, because istiod omits a destination with weight 0.
 		runner.Derived(Delivered, "%", "canary weight as istiod delivered it", func(in []float64) float64 { return 100 - in[0] }, Rest),
 		runner.Derived(Meant, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
 			return in[0]*runner.Truth(in[1] == 1).Num + (100-in[0])*runner.Truth(in[2] == 1).Num
@@ -50,7 +52,7 @@ func (k requests) definitions() []series.Definition {
 	return append(defs, series.RequestDefinitions(driver.GRPC, k.Versions...)...)
 }
 
-// target is what the client calls one of the two that the controller routes to.
+// target returns the client's name for a route destination: the Service name or the subset name.
 func (k requests) target(service, subset string) string {
 	if !k.BySubsets() {
 		return service
@@ -58,34 +60,34 @@ func (k requests) target(service, subset string) string {
 	return subset
 }
 
-// old are the requests that are meant for v1.
+// v1Requests selects the requests that are routed to v1.
 func (k requests) old() judge.Aim {
 	return judge.Aim{Client: driver.GRPC, Version: runner.V1, Targets: []string{k.target(runner.CanaryService, runner.CanarySubset)}}
 }
 
-// Times that the weight may take on its way, and where they are from.
+// Limits on how long a weight change may take to propagate.
 const (
-	// writeLimit: a pass writes the VirtualService before the status
-	// (rollout/canary.go:57 and 95, v1.8.2), with everything else between.
+	// writeLimit bounds the time between the VirtualService write and the status write. A reconcile
+	// does all its other work between the two (rollout/canary.go:57 and 95, v1.8.2).
 	writeLimit = 2 * time.Second
-	// deliverLimit: istiod waits until nothing has changed for 100 ms, then pushes
-	// (PILOT_DEBOUNCE_AFTER; at most 10 s, PILOT_DEBOUNCE_MAX). Here changes come in
-	// bursts of less than a second, and 0.05 to 0.3 s were measured. A longer limit
-	// would take a weight that never comes for one that the next has overtaken.
+	// deliverLimit bounds istiod's push delay. istiod pushes after 100 ms without changes
+	// (PILOT_DEBOUNCE_AFTER), or after 10 s at the latest (PILOT_DEBOUNCE_MAX). Changes here come
+	// in bursts of under a second, and measured delays were 0.05 to 0.3 s. A longer limit would
+	// mistake a weight that was never delivered for one that the next weight replaced.
 	deliverLimit = 3 * time.Second
-	// answerLag: an answer of the new weight came up to 0.2 s after the delivery in
-	// 40 changes; a machine with all pods on it takes longer.
+	// responseLag bounds the time from delivery to the first response with the new weight. It was
+	// up to 0.2 s over 40 changes, and is longer on a machine that runs all the pods.
 	answerLag = time.Second
 )
 
 const answerLagBasis = "0.2 s were measured between a delivery and the first answer that follows it"
 
-// claims: what was decided is what was delivered, and what was delivered
-// is what was answered.
+// claims checks that istiod delivers the weights that the controller writes, and that the responses
+// follow the delivered weights.
 func (k requests) claims() []judge.Claim {
 	debounce := []string{"istiod: PILOT_DEBOUNCE_AFTER 100 ms, PILOT_DEBOUNCE_MAX 10 s (pilot/pkg/features/tuning.go)"}
 	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
-	// At the promotion all of these move, and the share that is meant for v1 does not.
+	// All of these change at the promotion, while v1's share of the requests stays the same.
 	moving := []string{Delivered, runner.CanaryTo, runner.StableTo}
 	out := []judge.Claim{
 		{
@@ -101,7 +103,7 @@ func (k requests) claims() []judge.Claim {
 			},
 		},
 	}
-	if len(k.WeightSequence()) < 2 { // nothing to deliver
+	if len(k.WeightSequence()) < 2 { // the weight never changes
 		return out
 	}
 	return append(out, judge.Claim{
@@ -110,7 +112,8 @@ func (k requests) claims() []judge.Claim {
 	})
 }
 
-// short holds while v1 gets requests and has not all of its pods.
+// whileV1Incomplete returns conditions that hold while v1 receives requests and some of its pods
+// are unavailable.
 func (k requests) short() []judge.Cond {
 	return []judge.Cond{
 		{Series: runner.Available(runner.V1), Op: judge.Less, Value: series.Number(float64(k.Spec.Replicas))},
@@ -118,7 +121,8 @@ func (k requests) short() []judge.Cond {
 	}
 }
 
-// promoted holds from the promotion of v1 until v2 has no pod.
+// whileV2Remains returns conditions that hold from the promotion of v1 until v2 has no available
+// pod.
 func promoted() []judge.Cond {
 	return []judge.Cond{
 		{Series: runner.Promoted, Op: judge.Equal, Value: series.Number(1)},
@@ -126,7 +130,7 @@ func promoted() []judge.Cond {
 	}
 }
 
-// measures are what the requests tell, before, during and after.
+// measures returns the request statistics to report before, during and after the rollback.
 func (k requests) measures() []judge.Measure {
 	aim := k.old()
 	during := series.Window{From: rollouts.LegRollback, To: rollouts.LegSettle}
@@ -146,7 +150,7 @@ func (k requests) measures() []judge.Measure {
 	}}
 }
 
-// errorLimit of the guard on errors, in percent, unless the drill sets another.
+// errorLimit is the default limit of the error guard, in percent.
 const errorLimit = 1
 
 func requestGuardNames() map[string]string {
@@ -162,17 +166,18 @@ func (k requests) guards(limits map[string]float64) []judge.Guard {
 	if expected, ok := k.refused(); ok {
 		errors.Expected = &expected
 	}
-	if k.Work > 0 { // a pod refuses what it cannot serve at once: nothing waits
+	if k.Work > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
 		work := float64(k.Work.Std().Milliseconds())
 		latency.Expected = &work
 	}
 	return []judge.Guard{errors, latency}
 }
 
-// refused is the greatest part of one second's requests, in percent, that the
-// available pods of v1 cannot take. Without a limit in the pods there is none.
-// A pod takes concurrency/work a second; where more are sent, one second of them
-// may see as many less as a pod serves at once, as it begins in their midst.
+// maxRejectedPercent returns the highest percentage of one second's requests that the available v1
+// pods must reject. It returns false if the pods have no capacity limit.
+//
+// A pod serves concurrency/work requests per second. Under overload, a one-second window can count
+// up to concurrency fewer, because it starts while requests are in flight.
 func (k requests) refused() (float64, bool) {
 	if k.Concurrency == 0 || k.Work <= 0 {
 		return 0, false

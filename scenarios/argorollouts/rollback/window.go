@@ -1,6 +1,7 @@
 package rollback
 
-// WindowScenario is rollback-window.
+// WindowScenario implements rollback-window: it rolls a canary Rollout back, inside rollbackWindow,
+// to a version whose ReplicaSet is scaled to zero.
 type WindowScenario struct{ Base }
 
 func (WindowScenario) Name() string { return "rollback-window" }

@@ -12,68 +12,70 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// A Course turns a script into moves of the model. The next may depend on where the
-// controller has come to rest after the last, so it is played meanwhile.
+// Simulation runs a script on the controller model. It translates each script move into model moves
+// as it goes, because the translation depends on the state that the previous move left.
 type Course struct {
 	player *rollouts.Player
-	// made is how many moves of the model there were. They are written down unless the
-	// course is a clone, which only goes on from somewhere.
+	// modelMoves counts the model moves so far. They are also recorded in the trace, except in a
+	// clone, which is used only to look ahead.
 	made  int
 	clone bool
-	// versions are those that were deployed, v1 first.
+	// versions lists the deployed versions, starting with v1.
 	versions []string
-	// given is the Rollout as the manifest has it, at the version of the last update.
+	// manifestSpec is the spec as the manifest declares it, and updated is the version of the last
+	// update move.
 	given   *rollouts.Spec
 	updated string
-	// steps are those of the Rollout as they were written last, first those that it had.
+	// steps holds the Rollout's current steps, and initialSteps its original ones.
 	steps, first rolloutspec.Steps
-	// lost are pods of a version that do not become ready again by themselves; versions
-	// that lack none are not there.
+	// lost counts, by version, the pods that stay unready until the script restores them. It has no
+	// zero entries.
 	lost map[string]int
 	pace pace
-	// notes are what somebody who wrote the script may not have thought of.
+	// notes warn the script's author about effects they may not expect.
 	notes []string
-	// vain is how many moves found nothing to act on.
+	// noOpMoves counts the moves that had nothing to act on.
 	vain int
-	// at is the move under way, refused why the first one cannot be played, nil if all can.
+	// currentPhase is the phase being simulated. validationErr explains the first move that cannot
+	// be run.
 	at      Leg
 	refused error
-	// analysed: the script says how analyses end.
+	// scriptEndsAnalyses is set if the script specifies how analyses end.
 	analysed bool
-	// look is that of an autoscaler, nil without a load.
+	// hpaSync is the result of the script's load move, or nil if it has none.
 	look *look
-	// Restless: after a move the controller did not come to rest.
+	// ReconcileLoop is set if the controller did not reach a steady state after some move.
 	Restless bool
 }
 
-// A pace is how pods become ready where no script decides over them, and when a move comes
-// that does not wait for rest. The zero value is that of a script: one by one, and at the
-// first moment.
+// podTiming describes how pods become ready on a cluster where the script does not control them,
+// and when the move after an "until" happens. The zero value matches a scripted run: pods become
+// ready one by one, and the move happens as early as possible.
 type pace struct {
-	// together: all pods that are missing become ready at once.
+	// together makes all unready pods become ready at once.
 	together bool
-	// prompt: pods are ready before the controller looks again.
+	// prompt makes new pods ready before the controller's next reconcile.
 	prompt bool
-	// late: the move comes at the last moment that can be told from the first by its weight.
+	// late delays the move to the last moment at which the canary still has the same weight.
 	late bool
 }
 
-// patience is the longest delay of the controller that a move waits for: what comes later,
-// such as the end of a ReplicaSet that is kept for an hour, comes beside the moves.
+// maxWaitSeconds is the longest controller timer that a move waits for. Longer timers, such as a
+// one-hour scale-down delay, keep running while the script continues.
 const patience = 60
 
-// NewCourse brings v1 up.
+// NewSimulation returns a simulation in which v1 is deployed and ready.
 func NewCourse(rules rollouts.Rules, spec rollouts.Spec) *Course {
 	return begin(runner.First(rollouts.NewMachine(rules, spec)), runner.V1)
 }
 
-// begin goes on from where a player has some versions.
+// resumeSimulation starts a simulation from a simulator in which versions are already deployed.
 func begin(player *rollouts.Player, versions ...string) *Course {
 	player.Begin()
 	return &Course{player: player, versions: versions, updated: versions[len(versions)-1], given: new(player.Machine.Spec())}
 }
 
-// course plays the script.
+// simulate runs the whole script on the model.
 func (p *Params) course(rules rollouts.Rules, pace pace) (c *Course) {
 	if p.Found == nil {
 		c = NewCourse(rules, p.Model())
@@ -88,7 +90,7 @@ func (p *Params) course(rules rollouts.Rules, pace pace) (c *Course) {
 	return c
 }
 
-// Clone returns a course that goes on from here and knows nothing of the moves so far.
+// Clone returns a copy that continues from the current state without recording a trace or notes.
 func (c *Course) Clone() *Course {
 	out := *c
 	out.player, out.lost, out.versions = c.player.Clone(), maps.Clone(c.lost), slices.Clip(c.versions)
@@ -132,7 +134,8 @@ func (c *Course) noteBlockedUpdate() {
 	}
 }
 
-// refuseIf notes that the move under way cannot be played, if so.
+// rejectIf records a validation error for the current move if the condition holds, and returns the
+// condition. Only the first error is kept.
 func (c *Course) refuseIf(so bool, format string, args ...any) bool {
 	if so && c.refused == nil {
 		c.refused = scenario.Refuse(fmt.Sprintf("script[%d]", c.at.last), "%s: %s", c.at.Move, fmt.Sprintf(format, args...))
@@ -140,25 +143,26 @@ func (c *Course) refuseIf(so bool, format string, args ...any) bool {
 	return so
 }
 
-// stuck says that an update is under way which waits for nobody and nothing.
+// isStuck reports whether an update is in progress although it has no pause, analysis or pod to
+// wait for.
 func (c *Course) stuck() bool {
 	m := c.Machine()
 	s := m.Status()
 	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.Missing(s.Current) && !m.Missing(s.Stable) && c.at.Until == nil
 }
 
-// A Leg is a move, and what is waited for before the next one.
+// ScriptPhase is one script move together with what to wait for before the next move.
 type Leg struct {
 	Move  Move
 	Title string
 	Until *int
-	// Hurried: the next move does not wait.
+	// SkipWait is set if the next move is marked "at once".
 	Hurried bool
-	// last is the index of what belongs to it last.
+	// lastIndex is the index of the phase's last script entry.
 	last int
 }
 
-// Legs are a script by its moves.
+// Phases splits the script into phases. An "until" entry joins the move before it.
 func (s Script) Legs() []Leg {
 	var out []Leg
 	for i := 0; i < len(s); i++ {
@@ -174,7 +178,7 @@ func (s Script) Legs() []Leg {
 	return out
 }
 
-// Titles name the steps of a run, one for each move.
+// Titles returns the step names of a run, one for each phase.
 func (s Script) Titles() []string {
 	var out []string
 	for _, l := range s.Legs() {
@@ -183,26 +187,27 @@ func (s Script) Titles() []string {
 	return out
 }
 
-// Take makes a move of a script. The controller answers, and what is to follow by itself
-// is yet to come.
+// ApplyMove applies one script move and simulates the controller's immediate reaction. Call Advance
+// for what follows over time.
 func (c *Course) Take(move Move) {
 	c.Freeze()
 	before := c.made
 	if c.make(move); c.made == before {
-		c.do(rollouts.Elapse(1)) // in which nothing is to happen
+		c.do(rollouts.Elapse(1)) // a no-op move becomes one second in which nothing should change
 	}
 }
 
-// leastTime is how long a state must last, in seconds, for a move to be sure to find it.
+// minStateSeconds is how long a state must last for a move to reliably happen within it.
 const leastTime = 10
 
-// Passing says whether the present state may be over before a move is made.
+// IsTransient reports whether the current state may end before the next move can be applied.
 func (c *Course) Passing() bool {
 	what, _ := c.passing()
 	return what != ""
 }
 
-// passing is what ends too soon by itself, "" if nothing does, and after how many seconds.
+// expiringTimer describes the pause or scale-down delay that ends within minStateSeconds, and
+// returns the seconds left. It returns "" if there is none.
 func (c *Course) passing() (what string, left int) {
 	what = "the pause"
 	left, ends := c.Machine().NextPause()
@@ -216,13 +221,13 @@ func (c *Course) passing() (what string, left int) {
 	return what, left
 }
 
-// Machine is the Rollout as it stands.
+// Machine returns the controller model in its current state.
 func (c *Course) Machine() *rollouts.Machine { return c.player.Machine }
 
-// Lost is how many pods of a version do not become ready again by themselves.
+// LostPods returns how many pods of version stay unready until the script restores them.
 func (c *Course) Lost(version string) int { return c.lost[version] }
 
-// do makes one move of the model.
+// do applies one model move.
 func (c *Course) do(mv rollouts.Move) {
 	var before map[string]int
 	if len(c.lost) > 0 {
@@ -236,16 +241,16 @@ func (c *Course) do(mv rollouts.Move) {
 	}
 	c.Restless = c.Restless || !rested
 	for _, rs := range c.Machine().Sets() {
-		if c.lost[rs.Version] > 0 { // pods that are not ready go first
+		if c.lost[rs.Version] > 0 { // a scale-down deletes unready pods first
 			c.miss(rs.Version, c.lost[rs.Version]-max(0, before[rs.Version]-rs.Size))
 		}
 	}
 }
 
-// Heal lets the lost pods of a version become ready again.
+// RestorePods allows the lost pods of version to become ready again.
 func (c *Course) Heal(version string) { c.miss(version, 0) }
 
-// miss notes how many pods of a version are lost.
+// setLost sets the number of lost pods of version.
 func (c *Course) miss(version string, pods int) {
 	if pods <= 0 {
 		delete(c.lost, version)
@@ -272,16 +277,17 @@ func (c *Course) note(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.player.Title)+fmt.Sprintf(format, args...))
 }
 
-// inVain notes a move that finds nothing to act on.
+// noteNoOp counts and explains a move that has nothing to act on.
 func (c *Course) inVain(format string, args ...any) {
 	c.vain++
 	c.note(format, args...)
 }
 
-// Freeze lets no more pods be ready than there are, so that those to come are so one by one.
+// FreezeReadiness caps each version's ready pods at the current count, so that new pods become
+// ready one by one.
 func (c *Course) Freeze() { c.freeze(0) }
 
-// freeze is Freeze of versions that want so many pods at least.
+// freeze is FreezeReadiness for ReplicaSets with at least size desired pods.
 func (c *Course) freeze(size int) {
 	for _, rs := range c.Machine().Sets() {
 		if rs.Size >= size && c.player.Held[rs.Version] > rs.Available {
@@ -290,20 +296,20 @@ func (c *Course) freeze(size int) {
 	}
 }
 
-// mostMoves bounds what follows on one move of a script.
+// maxModelMoves limits the model moves that can follow from one script move.
 const mostMoves = 5000
 
-// Follow lets come what the controller waits for, until it waits for somebody: pods become
-// ready one by one, pauses end, and old ReplicaSets go. With a weight, until the canary has
-// come through the step that sets it.
+// Advance simulates until the controller needs user input: pods become ready one by one, timed
+// pauses end, and old ReplicaSets are scaled down. If until is not nil, it stops once the canary
+// has completed the step that sets that weight.
 func (c *Course) Follow(until *int) { c.follow(until, patience) }
 
-// Outlast is Follow that waits for what comes late, too.
+// AdvanceAllTimers is like Advance but also waits for timers longer than maxWaitSeconds.
 func (c *Course) Outlast() { c.follow(nil, math.MaxInt) }
 
 func (c *Course) follow(until *int, patience int) {
 	for range mostMoves {
-		c.freeze(1) // one that shrank may grow again before the next move
+		c.freeze(1) // a ReplicaSet that shrank may grow again before the next move
 		if until != nil && c.Reached() >= *until && (!c.pace.late || c.leaves(*until)) {
 			return
 		}
@@ -316,18 +322,20 @@ func (c *Course) follow(until *int, patience int) {
 	}
 }
 
-// leaves says whether what comes next by itself leads beyond a weight. A promotion is over
-// when it is there: old pods still are, which is another state than without them.
+// nextEventExceeds reports whether the next pod or timer event takes the canary beyond weight, or
+// there is no such event. It is always true at 100 %, because a promoted Rollout that still has old
+// pods is a different state from one without them.
 func (c *Course) leaves(weight int) bool {
 	next := c.Clone()
 	return weight >= 100 || !next.grow() && !next.elapse(patience) || next.Reached() > weight
 }
 
-// Reached is the weight that the canary has come to.
+// ReachedWeight returns the weight that the canary has reached.
 func (c *Course) Reached() int { return reached(c.Machine()) }
 
-// reached is that of the last step that the canary has come through, as far as that much
-// of the traffic is its own: a rollback inside the window passes all steps before it has a pod.
+// reachedWeight returns the weight of the last completed step, capped at the canary's actual
+// traffic weight. The cap matters for a rollback inside rollbackWindow, which skips all steps
+// before it has a pod.
 func reached(m *rollouts.Machine) int {
 	status, spec, weight := m.Status(), m.Spec(), 0
 	if status.Stable == status.Current {
@@ -344,7 +352,8 @@ func reached(m *rollouts.Machine) int {
 	return weight
 }
 
-// grow lets one more pod become ready, of the oldest version that lacks any.
+// readyNextPod makes one more pod ready in the oldest version that has an unready one. It reports
+// whether there was such a pod.
 func (c *Course) grow() bool {
 	for _, rs := range c.Machine().Sets() {
 		if most := rs.Size - c.lost[rs.Version]; rs.Available < most {
@@ -358,9 +367,11 @@ func (c *Course) grow() bool {
 	return false
 }
 
-// elapse lets the next thing come that the controller has a timer for, within some seconds.
+// fireNextTimer advances the clock to the controller's next timer and reports whether there was
+// one. It ignores scale-down and progress deadlines that are further away than the given number of
+// seconds.
 func (c *Course) elapse(patience int) bool {
-	if c.Machine().Away() { // nobody has one
+	if c.Machine().Away() { // no controller is running
 		return false
 	}
 	m := c.Machine()

@@ -14,30 +14,32 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Found is a Rollout that was there before the first move. Versions that matter are called
-// v1, v2 and so on by their age, those that nothing happens to otherwise.
+// LiveRollout describes a Rollout that existed on a user's cluster before the first move. Versions
+// that take part in the script are named v1, v2 and so on, oldest first. Uninvolved versions get
+// other names.
 type Found struct {
-	// World is what was there.
+	// World is the initial state.
 	World rollouts.World `json:"world"`
-	// Hashes are those of the versions' templates, also of those that came later.
+	// Hashes maps each version to its pod template hash, including versions deployed later.
 	Hashes map[string]string `json:"hashes"`
-	// Route is the name of the VirtualService's only route where the Rollout names none.
+	// Route is the name of the VirtualService's only route if the Rollout lists no routes.
 	Route string `json:"route,omitempty"`
-	// Unseen are resources that were not recorded, with the reason.
+	// Unrecorded maps each resource that was not recorded to the reason.
 	Unseen map[string]string `json:"unseen,omitempty"`
 	// NoPods is why the recording has no pods of the Rollout, or "" if it has them.
 	NoPods string `json:"noPods,omitempty"`
-	// Losses are pods that were lost for a while, of which the controller takes no notice.
+	// Losses describes temporary pod losses that did not change the controller's behavior.
 	Losses []string `json:"losses,omitempty"`
-	// Hasty: a move came before the controller had sized ReplicaSets for the one before.
+	// MovesOverlap is set if a move happened before the controller had scaled the ReplicaSets for
+	// the previous one.
 	Hasty bool `json:"hasty,omitempty"`
-	// Cut is why the story ends before the recording did.
+	// StopReason explains why the inferred script ends before the recording does.
 	Cut string `json:"cut,omitempty"`
 	// Truncated is set if the recording ends at an arbitrary write, possibly within a reconcile.
 	Truncated bool `json:"truncated,omitempty"`
 }
 
-// versions are those that matter and were there, the oldest first.
+// versions returns the initially present versions that take part in the script, oldest first.
 func (f *Found) versions() []string {
 	var out []string
 	for _, rs := range f.World.Sets {
@@ -48,7 +50,7 @@ func (f *Found) versions() []string {
 	return out
 }
 
-// unlike refuses other values of what the world that was found hangs on.
+// checkUnchanged rejects replicas or routing parameters that contradict the recorded initial state.
 func (f *Found) unlike(p *Params) error {
 	ro := p.Subject.Object()
 	routed := ro.Spec.Strategy.Canary != nil && ro.Spec.Strategy.Canary.TrafficRouting != nil
@@ -61,11 +63,11 @@ func (f *Found) unlike(p *Params) error {
 	return nil
 }
 
-// paces are those that a cluster of somebody's may have; the first is what tables show.
+// podTimings lists the timings that are possible on a user's cluster. Tables show the first one.
 var paces = []pace{{}, {together: true}, {prompt: true}, {late: true}, {together: true, late: true}}
 
-// predictFound claims what holds however pods become ready: nobody scripts those of a
-// cluster that is somebody's. The rest is listed as not asked, with the reason.
+// predictLive returns the claims that hold for every pod timing, because the script does not
+// control pod readiness on a user's cluster. Notes list the skipped claims with the reason.
 func (p *Params) predictFound(version string, limits map[string]float64) judge.Prediction {
 	rules, _ := rollouts.RulesFor(version)
 	plan := p.planOf(p.course(rules, pace{}))
@@ -85,10 +87,10 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 	not.leave(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
 		return p.Found.Hasty && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
 	})
-	for i := range out.Guards { // also over what no prediction is made for
+	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
 		out.Guards[i].Window.To = ""
 	}
-	if len(p.Found.Losses) == 0 { // or pods would be missing for another reason
+	if len(p.Found.Losses) == 0 { // otherwise pods could be unavailable for an unrelated reason
 		claims, defs := plan.Short()
 		out.Claims, out.Definitions = append(out.Claims, claims...), append(out.Definitions, defs...)
 	}
@@ -113,7 +115,7 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
 			"The status lags behind deleted pods, so the guard can miss a short time without any pod", runner.Nobody, p.Found.NoPods))
 	}
-	out.Chart.Marks = nil // are of the log
+	out.Chart.Marks = nil // marks come from the controller log, which was not recorded
 	if p.Found.Cut != "" {
 		out.Notes = append(out.Notes, "what came later is not judged: "+p.Found.Cut)
 		// Guards cover the whole recording, but the model has seen only its first part, so it
@@ -129,7 +131,7 @@ func (p *Params) predictFound(version string, limits map[string]float64) judge.P
 	return out
 }
 
-// notAsked are the claims that are not made, by the reason.
+// skippedClaims lists the IDs of skipped claims by reason.
 type notAsked map[string][]string
 
 func (n notAsked) leave(p *judge.Prediction, reason string, out func(judge.Claim) bool) {
@@ -150,7 +152,8 @@ func (n notAsked) notes() []string {
 	return out
 }
 
-// unseen are the series that nothing recorded tells of, by the reason.
+// unrecordedSeries returns the names of the series that the recording has no data for, grouped by
+// reason.
 func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 	out := map[string]map[string]bool{}
 	add := func(reason, name string) {
@@ -159,7 +162,7 @@ func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 		}
 		out[reason][name] = true
 	}
-	for _, d := range defs { // inputs come before what is derived from them
+	for _, d := range defs { // inputs precede the series derived from them
 		switch {
 		case d.Log != nil:
 			add("the controller's log was not recorded", d.Name)
@@ -180,7 +183,7 @@ func (f *Found) unseen(defs []series.Definition) map[string]map[string]bool {
 	return out
 }
 
-// names say which version is which.
+// versionLegend returns a note that maps version names to pod template hashes.
 func (f *Found) names() string {
 	var out []string
 	for _, version := range slices.Sorted(maps.Keys(f.Hashes)) {
@@ -193,15 +196,15 @@ func (f *Found) names() string {
 	return "versions by their template's hash: " + strings.Join(out, ", ")
 }
 
-// Bare is a plan without moves: what the Rollout is, and what its traffic goes by.
+// EmptyPlan returns a plan without moves. It describes only the Rollout and its routing objects.
 func (p *Params) Bare() *runner.Plan {
 	plan := &runner.Plan{Own: p.Subject, OnlyRoute: p.Found.Route}
 	plan.Spec = p.Model()
 	return plan
 }
 
-// At says whether a controller that finds a Rollout so comes to rest there, waiting for
-// somebody, and if not what weight the canary has come to.
+// IsSettled reports whether the controller would leave the given state unchanged until a user acts.
+// It also returns the weight that the canary has reached in that state.
 func (p *Params) At(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
 	player := rollouts.NewPlayer(rollouts.Resume(rules, p.Model(), found))
 	c := &Course{player: player}
@@ -211,15 +214,16 @@ func (p *Params) At(rules rollouts.Rules, found rollouts.World) (rest bool, weig
 	return same(before, after) && !c.grow() && !c.elapse(patience), reached(rollouts.Resume(rules, p.Model(), found))
 }
 
-// Sized says whether the controller leaves the sizes of a world as they are.
+// SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
+// state unchanged.
 func (p *Params) Sized(rules rollouts.Rules, found rollouts.World) bool {
 	m := rollouts.Resume(rules, p.Model(), found)
 	m.Settle(mostMoves)
 	return slices.EqualFunc(found.Sets, m.Sets(), func(a, b rollouts.ReplicaSet) bool { return a.Size == b.Size })
 }
 
-// Same says whether the controller does the same about two worlds, which differ in pods
-// that are available.
+// ReactsIdentically reports whether the controller reaches the same state from a and b, which
+// differ in pod availability.
 func (p *Params) Same(rules rollouts.Rules, a, b rollouts.World) bool {
 	after := func(w rollouts.World) rollouts.World {
 		m := rollouts.Resume(rules, p.Model(), w)
@@ -233,7 +237,8 @@ func (p *Params) Same(rules rollouts.Rules, a, b rollouts.World) bool {
 	return same(after(a), after(b))
 }
 
-// same leaves out what a controller writes again and again.
+// equalIgnoringStatus compares two states, ignoring the fields that the controller rewrites
+// routinely.
 func same(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
 		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.Counts, w.CanaryService, w.StableService = "", rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}

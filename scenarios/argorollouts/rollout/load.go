@@ -18,34 +18,35 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// A look is one of an autoscaler of the pods' mean usage, under a load that each pod has its
-// share of. Usages are in percent of the autoscaler's target.
+// hpaSync is one simulated sync of an HPA that targets mean pod usage. Each pod carries load in
+// proportion to its traffic. All usages are percentages of the HPA's target.
 type look struct {
-	// title is that of its step.
+	// title is the name of the script step.
 	title string
-	// usage is that of each ready pod, by version.
+	// usage is the usage of each ready pod, by version.
 	usage         map[string]int
 	mean, busiest int
-	// load is the usage of each of the replicas if they shared it evenly.
+	// load is the usage per replica if the load were spread evenly. desired is the HPA's result.
 	load, replicas, wants int
 }
 
-// Usage is the guard of looks, and usageLimit the target with the autoscaler's tolerance.
+// UsageGuard is the ID of the guard on the busiest pod's usage during a load move. Its default
+// limit is the HPA's target plus the 10 % tolerance.
 const (
 	Usage         = "usage"
 	usageLimit    = 110
 	usageSentence = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
 )
 
-// Guards are those of every Rollout, and that of a load.
+// Guards returns the common Rollout guards and UsageGuard.
 func (s Scenario) Guards() map[string]string {
 	out := s.Base.Guards()
 	out[Usage] = usageSentence
 	return out
 }
 
-// load lets the autoscaler look once. It does not scale down by that: it remembers the size
-// that it finds.
+// simulateLoad simulates one HPA sync under the given load. The sync never scales down, because the
+// HPA's stabilization window remembers the initial size.
 func (c *Course) load(percent int) {
 	w, meter := c.Machine().World(), runner.Meter{Spec: c.Machine().Spec()}
 	l, total, pods := look{title: c.player.Title, usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
@@ -59,7 +60,7 @@ func (c *Course) load(percent int) {
 		return
 	}
 	rules, _ := hpa.RulesFor("newest")
-	usage := hpa.Usage{Each: int64(total), Target: int64(100 * pods)} // the mean, without rounding
+	usage := hpa.Usage{Each: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
 	l.mean, l.wants = total/pods, rules.New(hpa.Bounds{Min: 1, Max: mostReplicas}, usage, l.replicas).Sync(hpa.Pods{Measured: pods}).Current
 	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
 		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub", l.busiest, pods, l.mean, l.wants, mostReplicas)
@@ -67,7 +68,7 @@ func (c *Course) load(percent int) {
 	c.do(rollouts.Scale(l.wants))
 }
 
-// ask adds what the autoscaler wants, and what the pods use all the same.
+// addTo adds the claims on the HPA's desired replicas and the guard on pod usage to out.
 func (l look) ask(p *runner.Plan, limits map[string]float64, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor("newest")
 	basis := autoscaling.Key{Rules: rules}.Basis(hpa.RuleTolerance, hpa.RuleBounds)
@@ -82,7 +83,7 @@ func (l look) ask(p *runner.Plan, limits map[string]float64, out *judge.Predicti
 		Limit: judge.LimitOf(limits, Usage, usageLimit), Expected: new(float64(l.busiest)), Window: runner.During(l.title)})
 }
 
-// Script leaves it to a real autoscaler to scale under a load.
+// Script applies the moves. For a load move it lets a real HPA scale the Rollout.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	s := runner.NewScript(params, st)
 	l := params.(*Params).course(s.Rules, pace{}).look
@@ -98,7 +99,7 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 	return s.Run(ctx, runner.Step{Name: autoscaling.StepMeter, Do: func(ctx context.Context) error { return autoscaling.PodMetrics.Serve(ctx, st) }})
 }
 
-// make writes what each pod uses, and lets an autoscaler be there until it has looked.
+// run publishes each pod's usage, creates an HPA, and deletes it after its first sync.
 func (l look) make(ctx context.Context, s *runner.Script) error {
 	st, pods := s.Stage, &corev1.PodList{}
 	if err := st.Client.List(ctx, pods, client.InNamespace(st.Namespace)); err != nil {
@@ -117,7 +118,7 @@ func (l look) make(ctx context.Context, s *runner.Script) error {
 	if err != nil {
 		return err
 	}
-	hpa.Spec.Metrics = hpa.Spec.Metrics[:1] // its target is 100Mi
+	hpa.Spec.Metrics = hpa.Spec.Metrics[:1] // keep the memory metric, whose target is 100Mi
 	s.Each(runner.Rollouts, func(v *series.View) {
 		hpa.Spec.ScaleTargetRef = autoscalingv2.CrossVersionObjectReference{APIVersion: "argoproj.io/v1alpha1", Kind: "Rollout", Name: v.Metadata.Name}
 	})
@@ -126,7 +127,7 @@ func (l look) make(ctx context.Context, s *runner.Script) error {
 	}
 	looked := st.Until(ctx, "a look of the autoscaler", autoscaling.Autoscalers, autoscaling.Limit, func(v *series.View) bool { return autoscaling.Rests(v.Status.DesiredReplicas)(v) })
 	if looked != nil {
-		return fmt.Errorf("%v", looked) // nothing is left to judge
+		return fmt.Errorf("%v", looked) // not wrapped, so that the run fails: it could not be judged
 	}
 	return st.Client.Delete(ctx, hpa)
 }

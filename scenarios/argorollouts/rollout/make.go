@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// make does what a move says.
+// dispatch translates a script move into model moves and applies them.
 func (c *Course) make(move Move) {
 	switch {
 	case move.Lose != nil:
@@ -48,7 +48,8 @@ func (c *Course) edit(steps rolloutspec.Steps) {
 	c.do(mv)
 }
 
-// restart lets the controller evict the first pods, and then all that come be ready.
+// restartPods simulates spec.restartAt. The controller evicts the first pods, and then all
+// replacements become ready.
 func (c *Course) restart() {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.Template)
@@ -58,12 +59,12 @@ func (c *Course) restart() {
 			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
 		return
 	}
-	c.do(rollouts.Elapse(rollouts.Apart)) // a pod of the same second is not older
+	c.do(rollouts.Elapse(rollouts.Apart)) // a pod created in the same second does not count as older than restartAt
 	c.do(rollouts.Do(rollouts.ActRestart))
 	c.do(rollouts.Ready(rs.Version, rs.Size))
 }
 
-// command makes a move that is a word.
+// command applies a keyword move.
 func (c *Course) command(move Move) {
 	switch move.Word {
 	case Update:
@@ -90,7 +91,8 @@ func (c *Course) command(move Move) {
 	}
 }
 
-// send makes a move that the model has, and notes where it makes little sense.
+// send applies a keyword move that maps directly to a model action. It adds a note if the move
+// makes little sense in the current state.
 func (c *Course) send(word string) {
 	switch status := c.Machine().Status(); word {
 	case Promote:
@@ -116,8 +118,8 @@ func (c *Course) send(word string) {
 	c.do(rollouts.Do(cmp.Or(acts[word], rollouts.Act(word))))
 }
 
-// overtaken says how a move comes in time that an update has not waited for: one whose pauses
-// all end by themselves is over when the controller comes to rest.
+// finishedUpdateHint suggests "until" for a move that came after the update had finished. An update
+// without an indefinite pause runs to completion before the next move.
 func (c *Course) overtaken() string {
 	first := slices.IndexFunc(c.steps, func(s rolloutspec.Step) bool { return s.SetWeight != nil })
 	if first < 0 || c.given.BlueGreen != nil || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
@@ -126,10 +128,11 @@ func (c *Course) overtaken() string {
 	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
 }
 
-// acts are those that the model has other words for.
+// modelActions maps keywords to model actions where their names differ.
 var acts = map[string]rollouts.Act{Restart: rollouts.ActController, PromoteFull: rollouts.ActPromoteFull, SkipStep: rollouts.ActSkipStep, SkipAll: rollouts.ActSkipAll}
 
-// WithoutLastWeight leaves out the last step that sets a weight. Ok is false where none does.
+// WithoutLastWeight returns steps without the last setWeight step. It returns false if there is
+// none.
 func WithoutLastWeight(steps rolloutspec.Steps) (rolloutspec.Steps, bool) {
 	for i := len(steps) - 1; i >= 0; i-- {
 		if steps[i].SetWeight != nil {
@@ -139,7 +142,7 @@ func WithoutLastWeight(steps rolloutspec.Steps) (rolloutspec.Steps, bool) {
 	return steps, false
 }
 
-// deploy applies a version's template.
+// deploy sets the pod template to version.
 func (c *Course) deploy(version string) {
 	if !slices.Contains(c.versions, version) {
 		c.versions = append(c.versions, version)
@@ -150,7 +153,7 @@ func (c *Course) deploy(version string) {
 	c.do(rollouts.Deploy(version))
 }
 
-// apply writes what the manifest has and the Rollout has not any more.
+// reapplyManifest restores every field in which the Rollout differs from the manifest.
 func (c *Course) apply() {
 	spec, made := c.Machine().Spec(), c.made
 	if spec.Replicas != c.given.Replicas {
@@ -176,7 +179,7 @@ func (c *Course) apply() {
 	}
 }
 
-// version is that of a role, "" if none has it.
+// versionInRole returns the stable or canary version, or "" if no version has that role.
 func (c *Course) version(role string) string {
 	status := c.Machine().Status()
 	switch {
@@ -198,8 +201,8 @@ func (c *Course) lose(pods Pods) {
 	if n < pods.Pods {
 		c.note("there are %d then, and all of them are lost", n)
 	}
-	// No API takes several pods at once, and it would be chance which of their numbers the
-	// controller answers to: so it gets to see all.
+	// Remove pods one at a time. No API call removes several atomically, so the controller could
+	// see any intermediate count. Showing it every count keeps the run deterministic.
 	for ; n > 0 && rs.Available > 0; n-- {
 		c.miss(rs.Version, c.lost[rs.Version]+1)
 		c.do(rollouts.Ready(rs.Version, rs.Available-1))

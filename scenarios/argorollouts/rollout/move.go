@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// Words are the moves that need no more than their name.
+// Keywords of the moves that take no argument.
 const (
 	Update      = "update"
 	RollBack    = "roll back"
@@ -24,43 +24,45 @@ const (
 	SkipAll     = "skip all steps"
 	Abort       = "abort"
 	Retry       = "retry"
-	// Apply is somebody who applies the manifest again as it was at the last update.
+	// MoveApplyAgain reapplies the manifest as it was at the last update.
 	Apply = "apply again"
-	// Restart ends the controller and starts it again.
+	// MoveRestartController stops the controller and starts it again.
 	Restart = "restart controller"
-	// Stop and Kill leave the Rollout without a controller, until Restart.
+	// MoveStopController and MoveKillController leave the Rollout without a controller until
+	// MoveRestartController.
 	Stop = string(rollouts.ActStop)
 	Kill = string(rollouts.ActKill)
-	// Pass and Fail end the analysis that runs.
+	// MoveAnalysisSucceeds and MoveAnalysisFails end the running analysis.
 	Pass = string(rollouts.ActPass)
 	Fail = string(rollouts.ActFail)
-	// RestartPods writes spec.restartAt.
+	// MoveRestartPods sets spec.restartAt.
 	RestartPods = string(rollouts.ActRestart)
-	// Unpin takes the hash out of the selector of the stable or active Service.
+	// MoveUnpinStable removes the pod template hash from the selector of the stable or active
+	// Service.
 	Unpin = string(rollouts.ActUnpin)
-	// DropWeight takes the last setWeight out of the steps.
+	// MoveDropLastWeight removes the last setWeight step.
 	DropWeight = "drop last weight"
 )
 
-// words lists them as they are written.
+// keywords lists all moves that take no argument.
 var words = []string{Update, RollBack, Promote, PromoteFull, SkipStep, SkipAll, Abort, Retry, DropWeight, Apply, RestartPods, Pass, Fail, Unpin, Stop, Kill, Restart}
 
-// synonyms are other ways to write a word: those of kubectl's plugin, and one word for two.
+// synonyms maps alternative spellings, such as those of the kubectl plugin, to keywords.
 var synonyms = map[string]string{
 	"promote --full": PromoteFull, "promote --skip-current-step": SkipStep, "promote --skip-all-steps": SkipAll, "undo": RollBack, "rollback": RollBack,
 	"restart": RestartPods, "start controller": Restart,
 }
 
-// A Move is one thing that somebody does to the Rollout, or that befalls it: a word, or
-// one of the fields of Details.
+// ScriptMove is one entry of a script: a user action or a fault. It is either a keyword or one of
+// the fields of Details.
 type Move struct {
 	Word string
-	// Revision is the one that is rolled back to; 0: the one before.
+	// Revision is the rollback target. 0 means the previous revision.
 	Revision int
 	Details
 }
 
-// Details are the moves that need more than a word.
+// Details holds the moves that take an argument, and the modifiers By and AtOnce.
 type Details struct {
 	Lose   *Pods              `json:"lose,omitempty"`
 	Regain *Pods              `json:"regain,omitempty"`
@@ -68,21 +70,23 @@ type Details struct {
 	Steps  *rolloutspec.Steps `json:"steps,omitempty"`
 	Wait   *scenario.Duration `json:"wait,omitempty"`
 	Set    *Fields            `json:"set,omitempty"`
-	// Load is what an autoscaler finds, in percent of what it wants the replicas to carry.
+	// Load is the load that an HPA sees, as a percentage of its target at the current replica
+	// count.
 	Load *int `json:"load,omitempty"`
-	// Controller is the release that takes the controller's place.
+	// Controller is the release that replaces the running controller.
 	Controller string `json:"controller,omitempty"`
-	// Until is no move of its own: what comes next is made as soon as that much of the
-	// traffic is the canary's, percent.
+	// Until modifies the previous move: the next move starts as soon as the canary has this
+	// percentage of the traffic.
 	Until *int `json:"until,omitempty"`
-	// By is who makes the move on a cluster of somebody's: one of Others, or Reckon itself.
+	// By names who performs the move on a user's cluster: one of ExternalActors, or "" for Reckon.
 	By string `json:"by,omitempty"`
-	// AtOnce: the move is made as soon as the controller has answered the one before, and
-	// what that was to bring by and by is not waited for.
+	// AtOnce applies the move right after the controller's first reaction to the previous one,
+	// without waiting for pods or timers.
 	AtOnce bool `json:"atOnce,omitempty"`
 }
 
-// Pods are some of a version's: Of is one of roles. Regaining none is regaining all.
+// Pods selects a number of pods from the version whose role is Of. A regain move without a number
+// restores all lost pods.
 type Pods struct {
 	Pods int `json:"pods,omitempty"`
 	// Percent replaces Pods: a share of the ready pods to lose, or of the lost pods to regain.
@@ -109,19 +113,20 @@ func (p Pods) String() string {
 	return p.Of
 }
 
-// The roles that a version can have.
+// Roles that a version can have.
 const (
 	Canary = "canary"
 	Stable = "stable"
 )
 
-// Others are those who may make a move in Reckon's place, which then waits for it.
+// ExternalActors returns the actors that can perform a move instead of Reckon. Reckon then waits
+// for the move.
 func Others() []string { return []string{"git", "you"} }
 
-// Roles lists them.
+// Roles returns the valid values of Pods.Of.
 func Roles() []string { return []string{Canary, Stable} }
 
-// Shape is a move as a mapping.
+// Shape returns the type that describes a move written as a YAML mapping.
 func (Move) Shape() any { return Details{} }
 
 const (
@@ -129,15 +134,16 @@ const (
 	by     = " by "
 )
 
-// forms are the ways to write a move that is no word.
+// examples shows the syntax of the moves that take an argument.
 var forms = []string{"lose 3 canary", "regain canary", "scale 20", "load 150", "wait 30s", "controller v1.9.2", "until 25", "roll back to 12"}
 
-// expected says how a move is written.
+// syntaxHint describes the move syntax for error messages.
 func expected() string {
 	return "expected " + strings.Join(words, ", ") + "; one like " + strings.Join(forms, ", ") + `; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
 }
 
-// UnmarshalJSON reads a word, a phrase, or a mapping with one of the fields.
+// UnmarshalJSON parses a keyword, a phrase such as "scale 20", or a mapping with exactly one move
+// field.
 func (m *Move) UnmarshalJSON(text []byte) error {
 	var phrase string
 	if json.Unmarshal(text, &phrase) == nil {
@@ -171,7 +177,7 @@ func (d Details) count() int {
 	return n
 }
 
-// check refuses numbers that mean nothing.
+// check validates the move's arguments.
 func (m Move) check() error {
 	for _, pods := range []*Pods{m.Lose, m.Regain} {
 		if pods != nil && !slices.Contains(Roles(), pods.Of) {
@@ -204,10 +210,10 @@ func (m Move) check() error {
 	return nil
 }
 
-// fillers may stand in a phrase and mean nothing.
+// fillers are words that a phrase may contain for readability. The parser ignores them.
 var fillers = []string{"of", "to", "pod", "pods"}
 
-// parse reads a word or a phrase.
+// parse parses a move written as a keyword or a phrase.
 func parse(phrase string) (Move, error) {
 	text, now := strings.CutSuffix(strings.Join(strings.Fields(phrase), " "), atOnce)
 	out := Move{Details: Details{AtOnce: now}}
@@ -237,7 +243,7 @@ func parse(phrase string) (Move, error) {
 	return out, out.check()
 }
 
-// phrase reads a verb and what it is about.
+// parsePhrase parses a move that consists of a verb and its arguments.
 func (m *Move) phrase(verb string, args []string) error {
 	switch verb {
 	case "lose", "regain":
@@ -283,7 +289,7 @@ func (m *Move) phrase(verb string, args []string) error {
 	return fmt.Errorf("%q is no move%s; %s", text, suggest.Hint(text, append(slices.Clone(words), "lose", "regain", "scale", "load", "wait", "until", "controller")), expected())
 }
 
-// podsOf parses "3 canary", "canary 3", "80% canary" or "canary".
+// parsePods parses "3 canary", "canary 3", "80% canary" or "canary".
 func podsOf(args []string) (*Pods, error) {
 	var out Pods
 	for _, arg := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), " %", "%")) {
@@ -308,7 +314,7 @@ func podsOf(args []string) (*Pods, error) {
 	return &out, nil
 }
 
-// MarshalJSON writes a phrase, or a mapping where there is none.
+// MarshalJSON encodes the move as a phrase, or as a mapping if it has no phrase form.
 func (m Move) MarshalJSON() ([]byte, error) {
 	if m.Steps != nil || m.Set != nil {
 		return json.Marshal(m.Details)
@@ -316,7 +322,7 @@ func (m Move) MarshalJSON() ([]byte, error) {
 	return json.Marshal(m.String())
 }
 
-// String is the phrase.
+// String returns the move as a phrase.
 func (m Move) String() string {
 	text := m.Word
 	switch {
@@ -350,13 +356,14 @@ func (m Move) String() string {
 	return text
 }
 
-// OfController says whether the move ends or starts one.
+// AffectsController reports whether the move stops or starts the controller.
 func (m Move) OfController() bool {
 	return m.Controller != "" || m.Word == Restart || m.Word == Stop || m.Word == Kill
 }
 
-// Words lists the moves that need no more than their name.
+// Keywords returns the moves that take no argument.
 func Words() []string { return slices.Clone(words) }
 
-// Pattern matches phrases, for editors.
+// MovePattern is a regular expression that matches move phrases. Editors use it through the JSON
+// schema.
 const Pattern = `^(((update|roll ?back|undo|roll back to [0-9]+|promote( (--)?full| --skip-(current-step|all-steps))?|skip (step|all steps)|abort|retry|drop last weight|apply again|restart( pods)?|analysis (passes|fails)|unpin stable|load [0-9]+%?|(restart|start|stop|kill) controller|controller [^ ]+|(lose|regain)( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?|scale( to)? [0-9]+|wait [0-9a-zµ.]+)( by (git|you))?( at once)?)|until [0-9]+%?)$`

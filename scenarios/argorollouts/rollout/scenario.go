@@ -1,5 +1,5 @@
-// Package rollout is the scenario rollout: any Rollout, and whatever somebody writes down
-// that happens to it.
+// Package rollout implements the scenario rollout, which runs a user-written script of moves
+// against any Rollout.
 package rollout
 
 import (
@@ -17,13 +17,13 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// mostReplicas is that of the parameter.
+// maxReplicas equals the upper bound of the replicas parameter.
 const mostReplicas = 500
 
 // maxScriptMoves limits a written script: the time to simulate it grows faster than its length.
 const maxScriptMoves = 200
 
-// Params are the scenario's parameters.
+// Params holds the parameters of the rollout scenario.
 type Params struct {
 	rolloutspec.Manifest
 	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other: update, roll back, promote, promote full, skip step, skip all steps, abort, retry, lose 3 canary, regain canary, scale 20, drop last weight, wait 30s, until 25, apply again, restart pods, analysis passes, analysis fails, load 150, unpin stable, stop controller, kill controller, restart controller, controller v1.9.2, {steps: [...]}, {set: {...}}"`
@@ -37,19 +37,20 @@ type Params struct {
 	AbortDelay           int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
 	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
-	// Found is the Rollout where it was there before, on a cluster of somebody's.
+	// Live is set if the Rollout already existed on a user's cluster.
 	Found *Found `json:"found,omitempty" derived:"yes"`
 }
 
-// A Script is the moves in their order.
+// Script is an ordered list of moves.
 type Script []Move
 
-// analyses says whether it tells how they end; else they are successful at once.
+// endsAnalyses reports whether the script specifies how analyses end. If it does not, they succeed
+// immediately.
 func (s Script) analyses() bool {
 	return slices.ContainsFunc(s, func(m Move) bool { return m.Word == Pass || m.Word == Fail })
 }
 
-// Scenario is rollout.
+// Scenario implements the rollout scenario.
 type Scenario struct{ runner.Base }
 
 var (
@@ -65,7 +66,8 @@ func (Scenario) Summary() string {
 	return "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?"
 }
 
-// Releases are the versions of the controller that the script comes to.
+// Releases returns the controller releases that the script starts, with "" for the initial one. It
+// returns nil if the script never stops or starts the controller.
 func (Scenario) Releases(params any) map[string][]string {
 	var out []string
 	for _, move := range params.(*Params).Script {
@@ -81,7 +83,8 @@ func (Scenario) Releases(params any) map[string][]string {
 	return map[string][]string{scenario.ArgoRollouts: append([]string{""}, slices.Compact(later)...)}
 }
 
-// Needs: the script decides which pods are ready.
+// Needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
+// traffic routing.
 func (Scenario) Needs(params any) cluster.Capabilities {
 	if rollouts.Routing(params.(*Params).Routing) == rollouts.RoutingNone {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
@@ -98,7 +101,7 @@ func (Scenario) Defaults() any {
 	}
 }
 
-// Remarks are those on the steps and on the manifest.
+// Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string {
 	notes := p.Steps.Notes()
 	if p.Script.analyses() {
@@ -107,7 +110,7 @@ func (p *Params) Remarks() []string {
 	return slices.Concat(notes, p.Manifest.Remarks(), p.Replacements())
 }
 
-// Check refuses what the controller would refuse, and a script that nobody can play.
+// Check rejects an invalid script and parameters that the controller would reject.
 func (p *Params) Check(on runner.Setting) error {
 	if len(p.Script) == 0 {
 		return scenario.Refuse("script", "has no move; %s", expected())
@@ -131,11 +134,11 @@ func (p *Params) Check(on runner.Setting) error {
 	return p.Found.unlike(p)
 }
 
-// Plan plays the script.
+// Plan simulates the script.
 func (p *Params) Plan(on runner.Setting) *runner.Plan {
 	c := p.course(on.Rules, pace{})
 	plan := p.planOf(c)
-	if p.Found == nil { // what was done to it is no plan
+	if p.Found == nil { // a script inferred from a recording has already happened, so it is never rejected
 		plan.Refused = cmp.Or(c.refused, plan.Rests(on.Version))
 	}
 	if _, asked := on.Guards[Usage]; asked && c.look == nil {
@@ -160,7 +163,7 @@ func (p *Params) planOf(c *Course) *runner.Plan {
 	return plan
 }
 
-// Answer is Check, and claims and guards of the same play.
+// Answer validates the parameters and returns the claims and guards, using a single simulation.
 func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
 	p, on := in.Params.(*Params), runner.SettingOf(in)
 	if p.Found == nil {
@@ -172,7 +175,7 @@ func (s Scenario) Answer(in scenario.Input) (judge.Prediction, error) {
 	return p.predictFound(on.Version, in.Guards), nil
 }
 
-// Predict plays the script on the model of the version.
+// Predict simulates the script on the model of the release under test.
 func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p, version := in.Params.(*Params), in.Versions[scenario.ArgoRollouts]
 	if p.Found != nil {
@@ -183,8 +186,8 @@ func (s Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, err
 }
 
-// production says what the script would do with as many replicas as there are in production,
-// where few pods hide what a weight does to them.
+// productionNotes reports the predicted guard values at the production replica count, because a
+// small Rollout can hide the overload that a weight causes.
 func (p *Params) production(version string, limits map[string]float64) []string {
 	if p.ProductionReplicas == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Model is the Rollout as the model knows it.
+// Model returns the Rollout spec for the model.
 func (p *Params) Model() rollouts.Spec {
 	out := rollouts.Spec{
 		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
@@ -31,7 +31,7 @@ func (p *Params) Model() rollouts.Spec {
 	return out
 }
 
-// manifest adds what only a manifest of somebody's own says.
+// addManifestFields copies the fields that only a user's manifest can set into out.
 func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	if n := spec.ProgressDeadlineSeconds; n != nil {
 		out.ProgressDeadlineSeconds = int(*n)
@@ -62,19 +62,21 @@ func (p *Params) manifest(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
 	}
 }
 
-// pods is a number or a share of the replicas, nil where it is not set.
+// scaledValue resolves an absolute number or a percentage of replicas. It returns nil if n is
+// unset.
 func pods(n *intstr.IntOrString, replicas int, up bool) *int {
 	if n == nil {
 		return nil
 	}
 	out, err := intstr.GetScaledValueFromIntOrPercent(n, replicas, up)
 	if err != nil {
-		return nil // which the API server refuses
+		return nil // the API server rejects such a value
 	}
 	return &out
 }
 
-// Fields are those of the Rollout that a move sets, as the parameters of their names.
+// Fields holds the Rollout fields that a set move can change. They are named like the scenario's
+// parameters.
 type Fields struct {
 	MinPodsPerReplicaSet *int  `json:"minPodsPerReplicaSet,omitempty"`
 	DynamicStableScale   *bool `json:"dynamicStableScale,omitempty"`
@@ -92,7 +94,7 @@ func (f Fields) check() error {
 	return cmp.Or(json.Unmarshal(text, as), scenario.CheckBounds(as))
 }
 
-// over is a spec with them.
+// applyTo returns a copy of s with the fields that are set in f.
 func (f Fields) over(s rollouts.Spec) *rollouts.Spec {
 	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
 	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions), ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
@@ -102,7 +104,7 @@ func (f Fields) over(s rollouts.Spec) *rollouts.Spec {
 	return &s
 }
 
-// String is such as "rollbackWindow 3".
+// String returns a phrase such as "rollbackWindow 3".
 func (f Fields) String() string {
 	text, _ := json.Marshal(f)
 	return strings.NewReplacer(`{`, "", `}`, "", `"`, "", ":", " ", ",", ", ").Replace(string(text))

@@ -8,14 +8,15 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// On are the parameters with another script for the same Rollout, which was found.
+// WithScript returns a copy of p with a different script.
 func (p *Params) On(script Script) *Params {
 	out := *p
 	out.Script = script
 	return &out
 }
 
-// Scaled are the parameters as if the Rollout had so many replicas. One that was found is at rest.
+// WithReplicas returns a copy of p with a different replica count. It assumes that a live Rollout
+// is fully promoted and idle.
 func (p *Params) Scaled(replicas int) *Params {
 	out := *p
 	if out.Replicas = replicas; p.Found == nil {
@@ -33,7 +34,7 @@ func (p *Params) Scaled(replicas int) *Params {
 	return &out
 }
 
-// Worst are the guards with the worst that the model predicts of the script.
+// PredictGuards returns the guards with the worst values that the model predicts for the script.
 func (p *Params) Worst(version string, limits map[string]float64) ([]judge.Guard, error) {
 	scriptOnly := *p
 	if p.Found != nil { // what a recording holds after the script does not matter here
@@ -44,20 +45,20 @@ func (p *Params) Worst(version string, limits map[string]float64) ([]judge.Guard
 	return out.Guards, err
 }
 
-// Now are the guards with their values as the Rollout was found.
+// CurrentGuards returns the guards with their values in the initial state.
 func (p *Params) Now(rules rollouts.Rules, limits map[string]float64) []judge.Guard {
 	return p.planOf(p.On(nil).course(rules, pace{})).Guarded(limits)
 }
 
-// A Timing is the prediction for one of the script's Legs.
+// PhaseTiming is the predicted timing of one script phase.
 type Timing struct {
 	// Seconds is the time spent in pauses and scale-down delays. It excludes pod start-up.
 	Seconds int
-	// Idle reports that no update is in progress when the leg starts.
+	// Idle reports that no update is in progress when the phase starts.
 	Idle bool
 }
 
-// Timings returns a prediction for each of the script's Legs.
+// Timings returns the predicted timing of each script phase.
 func (p *Params) Timings(version string) []Timing {
 	rules, _ := rollouts.RulesFor(version)
 	c := p.On(nil).course(rules, pace{})
@@ -72,18 +73,20 @@ func (p *Params) Timings(version string) []Timing {
 	return out
 }
 
-// A Left is where the Rollout comes to rest if nobody makes the moves that follow on one.
+// InterruptedState is the state in which the Rollout settles if the script stops after a given
+// move.
 type Left struct {
-	// Move is the last one that is made.
+	// Move is the last move that was applied.
 	Move           Move
 	Stable, Wanted string
 	Weight         int
 	Aborted        bool
-	// Guards have their values at rest.
+	// Guards holds the guard values in the settled state.
 	Guards []judge.Guard
 }
 
-// Lefts are one for each move of the script; what is waited for is none.
+// InterruptedStates returns the settled state after each move of the script, skipping "until"
+// entries.
 func (p *Params) Lefts(version string, limits map[string]float64) []Left {
 	rules, _ := rollouts.RulesFor(version)
 	var out []Left

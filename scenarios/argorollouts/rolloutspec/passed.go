@@ -9,7 +9,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// passed says of each kind of step that is passed at once what is left out with it.
+// skippedStepKinds lists the step kinds that a drill treats as immediately successful, with what
+// that omits.
 var passed = []struct {
 	kind string
 	make func() Passed
@@ -31,7 +32,7 @@ func passedByName(kind string) (Passed, bool) {
 	return Passed{}, false
 }
 
-// kind is the field that is set, "" for none.
+// kind returns the JSON name of the field that is set, or "" if none is.
 func (p Passed) kind() string {
 	switch {
 	case p.Analysis != nil:
@@ -48,13 +49,13 @@ func (p Passed) kind() string {
 	return ""
 }
 
-// Route says whether a step makes or removes a route of the controller's own.
+// HasManagedRoute reports whether any step creates or removes a header or mirror route.
 func (s Steps) Route() bool {
 	return slices.ContainsFunc(s, func(step Step) bool { return step.SetHeaderRoute != nil || step.SetMirrorRoute != nil })
 }
 
-// played are the steps as the controller and the model get them: as many, in the same
-// places.
+// withPlaceholders replaces each skipped step with a setWeight to the current weight, so that step
+// indices stay the same. Both the controller and the model receive these steps.
 func (s Steps) played() Steps {
 	out, weight := make(Steps, len(s)), 0
 	for i, step := range s {
@@ -69,7 +70,7 @@ func (s Steps) played() Steps {
 	return out
 }
 
-// Notes say which steps are passed at once, and what that leaves out.
+// Notes returns a note for each skipped step that explains what the drill omits.
 func (s Steps) Notes() []string {
 	var out []string
 	for i, step := range s {
@@ -82,7 +83,8 @@ func (s Steps) Notes() []string {
 	return out
 }
 
-// PassedKinds are the names of the steps that are passed at once.
+// SkippedStepKinds returns the names of the step kinds that a drill treats as immediately
+// successful.
 func PassedKinds() []string {
 	var out []string
 	for _, p := range passed {
@@ -91,8 +93,8 @@ func PassedKinds() []string {
 	return out
 }
 
-// Analysed are the steps as the model knows them where a script says how analyses and
-// experiments end, and notes on the others.
+// ModelWithAnalyses returns the model steps for a script that specifies how analyses and
+// experiments end. It also returns notes on the steps that are still skipped.
 func (s Steps) Analysed() ([]rollouts.Step, []string) {
 	out, others := s.Model(), slices.Clone(s)
 	for i, step := range s {

@@ -12,12 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// readinessGate hands the pods' readiness to the script.
+// readinessGate is the pod readiness gate through which the script controls readiness.
 const readinessGate = "reckon.dev/ready"
 
-// prepare makes of the manifest what a cluster of simulated pods gets, and notes what is
-// replaced. Values of the environment and the like stay where they are: what a cluster
-// gets is recorded.
+// prepare converts the manifest into a Rollout for a cluster with simulated pods, and notes each
+// change. It drops environment variables and similar values, because everything sent to the cluster
+// ends up in the recording.
 func (r *reading) prepare() error {
 	ro := r.typed.DeepCopy()
 	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
@@ -44,10 +44,10 @@ func (r *reading) prepare() error {
 	return err
 }
 
-// historyLimit is that of Argo Rollouts unless a manifest says otherwise.
+// historyLimit is the default revisionHistoryLimit of Argo Rollouts.
 const historyLimit = 10
 
-// drop notes a field that a cluster does not get, where it was there.
+// noteDropped notes that the field at path is removed, if the manifest had it.
 func (r *reading) drop(path string, there bool, why string) {
 	if !there {
 		return
@@ -58,7 +58,8 @@ func (r *reading) drop(path string, there bool, why string) {
 	r.replace("%s is left out%s", path, why)
 }
 
-// template prepares the pods, which may be those of a Deployment.
+// prepareTemplate simplifies the pod template, which is either inline or in the Deployment named by
+// workloadRef.
 func (r *reading) template(ro *v1alpha1.Rollout) error {
 	ref := ro.Spec.WorkloadRef
 	if ref == nil {
@@ -87,7 +88,7 @@ func (r *reading) template(ro *v1alpha1.Rollout) error {
 	return err
 }
 
-// pods leaves of a template what a simulated pod has.
+// stripPodSpec reduces a pod template to what a simulated pod needs.
 func (r *reading) pods(path string, template *corev1.PodTemplateSpec) {
 	spec, kept := template.Spec, corev1.PodSpec{TerminationGracePeriodSeconds: new(int64), ReadinessGates: []corev1.PodReadinessGate{{ConditionType: readinessGate}}}
 	for _, c := range spec.Containers {

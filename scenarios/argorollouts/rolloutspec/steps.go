@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Steps are canary steps.
+// Steps is the list of a Rollout's canary steps.
 type Steps []Step
 
 // Step is one canary step: exactly one field is set.
@@ -27,9 +27,9 @@ type Step struct {
 	Passed
 }
 
-// Passed are the steps that change neither weight nor pods of the canary. A drill has
-// none of what they refer to, so each counts as successful at once: in its place there
-// is a setWeight to the weight that holds already.
+// Passed holds the step kinds that a drill skips. They change neither the canary's weight nor its
+// pods, and the objects they reference do not exist in a drill. Each is replaced by a setWeight to
+// the current weight, which succeeds immediately.
 type Passed struct {
 	Analysis       *v1alpha1.RolloutAnalysis       `json:"analysis,omitempty"`
 	Experiment     *v1alpha1.RolloutExperimentStep `json:"experiment,omitempty"`
@@ -38,13 +38,13 @@ type Passed struct {
 	Plugin         *v1alpha1.PluginStep            `json:"plugin,omitempty"`
 }
 
-// Pause lasts for Duration; without one, until it is promoted.
+// Pause is a pause step. Without a Duration it lasts until the Rollout is promoted.
 type Pause struct {
 	Duration *Length `json:"duration,omitempty"`
 }
 
-// Length is how long a pause lasts. Beside text with a unit it reads what Rollouts does:
-// 300 and "300" are seconds (RolloutPause.DurationSeconds).
+// Length is the duration of a pause. It accepts text with a unit and, like Argo Rollouts, treats
+// 300 and "300" as seconds (RolloutPause.DurationSeconds).
 type Length struct{ scenario.Duration }
 
 // UnmarshalJSON reads 300, "300" and "5m".
@@ -56,35 +56,35 @@ func (l *Length) UnmarshalJSON(text []byte) error {
 	return l.Duration.UnmarshalJSON(text)
 }
 
-// CanaryScale sizes the canary apart from its weight.
+// CanaryScale is a setCanaryScale step, which sizes the canary independently of its traffic weight.
 type CanaryScale struct {
 	Replicas           *int `json:"replicas,omitempty"`
 	Weight             *int `json:"weight,omitempty"`
 	MatchTrafficWeight bool `json:"matchTrafficWeight,omitempty"`
 }
 
-// SetWeight makes a setWeight step.
+// SetWeight returns a setWeight step.
 func SetWeight(w int) Step { return Step{SetWeight: &w} }
 
-// PauseFor makes a pause step.
+// PauseFor returns a timed pause step.
 func PauseFor(d time.Duration) Step {
 	return Step{Pause: &Pause{Duration: &Length{scenario.Duration(d)}}}
 }
 
-// Forever makes a pause without an end.
+// PauseIndefinitely returns a pause step that lasts until the Rollout is promoted.
 func Forever() Step { return Step{Pause: &Pause{}} }
 
-// plain is a Step without its short forms.
+// plain is Step without its custom JSON decoding.
 type plain Step
 
-// Shape is a step without its short forms: what a mapping can hold.
+// Shape returns the type that describes a step written as a YAML mapping.
 func (Step) Shape() any { return plain{} }
 
-// stepForms are the ways to write a step.
+// stepForms describes the step syntax for error messages.
 const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.StepKinds
 
-// UnmarshalJSON reads the Rollout's own form and two short ones: a number is a
-// weight, "pause" a pause of one second.
+// UnmarshalJSON parses a step in Rollout syntax or in a short form: a number is a weight, and
+// "pause" is a one-second pause.
 func (s *Step) UnmarshalJSON(text []byte) error {
 	text = bytes.TrimSpace(text)
 	if len(text) > 0 && text[0] == '"' {
@@ -102,7 +102,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 		*s = Step{SetWeight: weight}
 		return nil
 	}
-	var out plain // not *s: a list that is decoded over a default's keeps its elements' fields
+	var out plain // not *s: decoding over a default list would keep the fields of its elements
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&out); err != nil {
@@ -163,8 +163,8 @@ func (s Steps) CheckLength(field string) error {
 	return nil
 }
 
-// Check follows the controller's own validation: weights of 0 to 100, in any
-// order, and no negative numbers (pkg/apis/rollouts/validation/validation.go:309-339, v1.8.2).
+// Check mirrors the controller's validation: weights from 0 to 100 in any order, and no negative
+// numbers (pkg/apis/rollouts/validation/validation.go:309-339, v1.8.2).
 func (s Steps) Check() error {
 	if err := s.CheckLength("steps"); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (s Steps) Check() error {
 	return nil
 }
 
-// String is the short form: "5, pause 1s, 100".
+// String returns the steps in short form, such as "[5, pause 1s, 100]".
 func (s Steps) String() string {
 	parts := make([]string, len(s))
 	for i, step := range s {
@@ -198,7 +198,7 @@ func (s Steps) String() string {
 	return "[" + strings.Join(parts, ", ") + "]"
 }
 
-// String is the short form.
+// String returns the step in short form.
 func (s Step) String() string {
 	switch {
 	case s.SetWeight != nil:
@@ -214,8 +214,8 @@ func (s Step) String() string {
 	return "scale " + string(text)
 }
 
-// Endless are the steps with pauses that somebody promotes in the place of timed ones, and
-// what there is to say about that.
+// WithIndefinitePauses returns a copy in which timed pauses are indefinite, and a note if any was
+// changed.
 func (s Steps) Endless() (Steps, []string) {
 	out := slices.Clone(s)
 	var notes []string
@@ -228,7 +228,7 @@ func (s Steps) Endless() (Steps, []string) {
 	return out, notes
 }
 
-// Model is the steps as the model knows them.
+// Model converts the steps to model steps.
 func (s Steps) Model() []rollouts.Step {
 	var out []rollouts.Step
 	for _, step := range s.played() {

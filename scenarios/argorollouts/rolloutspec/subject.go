@@ -1,6 +1,6 @@
-// Package rolloutspec reads the Rollout that a drill is about from somebody's own manifest:
-// what a scenario takes from it, what a cluster of simulated pods gets of it, and what of
-// both was left out.
+// Package rolloutspec reads a user's Rollout manifest for a drill. It derives scenario parameters
+// from the manifest, prepares a version for clusters with simulated pods, and notes everything that
+// it ignores or changes.
 package rolloutspec
 
 import (
@@ -22,51 +22,52 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Param is the parameter that names the manifest.
+// ManifestParam is the name of the parameter that holds the manifest's path.
 const Param = "rollout"
 
-// Manifest is what parameters embed that are about a Rollout.
+// Manifest is embedded in the parameters of every scenario that accepts a user's Rollout.
 type Manifest struct {
 	File string `json:"rollout,omitempty" doc:"manifest of a Rollout of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
-	// Subject is what was read of it when the run was planned.
+	// UserRollout holds what was read from File when the run was planned.
 	Subject *Subject `json:"subject,omitempty" derived:"yes"`
 }
 
-// Subject is a Rollout as it was read.
+// UserRollout is a Rollout read from a user's manifest or cluster.
 type Subject struct {
-	// Place is such as "checkout.yaml:1", Name such as "shop/checkout".
+	// Location is a source position such as "checkout.yaml:1". Name is such as "shop/checkout".
 	Place string `json:"place"`
 	Name  string `json:"name"`
-	// Rollout is what a cluster gets, and Workload the Deployment that it refers to.
+	// Rollout is the object to create on the drill's cluster. Workload is the Deployment in its
+	// workloadRef, if any.
 	Rollout  json.RawMessage `json:"rollout"`
 	Workload json.RawMessage `json:"workload,omitempty"`
-	// Fields are the places in the manifest of the parameters that it has set.
+	// Fields maps each parameter that the manifest set to its field path.
 	Fields map[string]string `json:"fields"`
-	// Notes are what the parameters do not say of it, Replaced what a cluster gets otherwise.
+	// Notes describes what the parameters do not capture. Replaced describes how the created
+	// Rollout differs from the manifest.
 	Notes    []string `json:"notes,omitempty"`
 	Replaced []string `json:"replaced,omitempty"`
 
-	// Analysed: it has a prePromotionAnalysis.
+	// Analysed reports whether the Rollout has a prePromotionAnalysis.
 	Analysed bool `json:"analysed,omitempty"`
 
-	// object is Rollout, where it was read here.
+	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
 }
 
-// A Holder is parameters that embed Manifest.
+// ManifestHolder is implemented by parameters that embed Manifest.
 type Holder interface{ Source() *Manifest }
 
-// An Adapter is parameters whose scenario wants some of what a manifest says otherwise. It
-// says what it changes that matters to nobody else.
+// Adapter is implemented by parameters that must adjust the manifest's values to fit their
+// scenario. Adapt returns notes on the adjustments.
 type Adapter interface {
 	Adapt(given func(param string) bool) (notes []string)
 }
 
-// Source is the embedded part itself.
+// Source returns the embedded Manifest.
 func (m *Manifest) Source() *Manifest { return m }
 
-// Remarks are those of a prediction that is about the manifest's values. A run has a Rollout
-// of the drill with them.
+// Remarks returns the notes for a run that applies the manifest's values to the built-in Rollout.
 func (m *Manifest) Remarks() []string {
 	if m.Subject == nil {
 		return nil
@@ -74,7 +75,7 @@ func (m *Manifest) Remarks() []string {
 	return append([]string{fmt.Sprintf("values are those of %s of %s", m.Subject.Name, m.Subject.Place)}, m.Subject.Notes...)
 }
 
-// Replacements are beside Remarks what a run changes that makes the Rollout itself.
+// Replacements returns the additional notes for a run that creates the user's Rollout itself.
 func (m *Manifest) Replacements() []string {
 	if m.Subject == nil {
 		return nil
@@ -82,32 +83,33 @@ func (m *Manifest) Replacements() []string {
 	return m.Subject.Replaced
 }
 
-// Object is the Rollout as a cluster gets it.
+// Object returns a copy of the Rollout to create on the drill's cluster.
 func (s *Subject) Object() *v1alpha1.Rollout {
 	if s.object != nil {
 		return s.object.DeepCopy()
 	}
 	out := &v1alpha1.Rollout{}
 	if err := json.Unmarshal(s.Rollout, out); err != nil {
-		panic(err) // was written by Load
+		panic(err) // Load wrote this JSON
 	}
 	return out
 }
 
-// Deployment is the workload that the Rollout refers to, nil if it has its own template.
+// Deployment returns the Deployment in the Rollout's workloadRef, or nil if the Rollout has an
+// inline template.
 func (s *Subject) Deployment() *appsv1.Deployment {
 	if s.Workload == nil {
 		return nil
 	}
 	out := &appsv1.Deployment{}
 	if err := json.Unmarshal(s.Workload, out); err != nil {
-		panic(err) // was written by Load
+		panic(err) // Load wrote this JSON
 	}
 	return out
 }
 
-// Load reads the manifest that the parameters name, if they do, and lets it set those that
-// are not given. Given also says in what directory a parameter's file is.
+// Load reads the manifest that params names, if any, and fills the parameters that the user did not
+// set. given reports whether a parameter was set, and the directory that its path is relative to.
 func Load(params any, given func(param string) (dir string, ok bool)) error {
 	holder, ok := params.(Holder)
 	if !ok || holder.Source().File == "" {
@@ -134,7 +136,8 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	return nil
 }
 
-// Take is Load for a Rollout that stands on a cluster, and is the only one of a fleet.
+// LoadFromCluster is like Load for a Rollout fetched from a cluster. f must contain exactly one
+// Rollout.
 func Take(params any, f *manifest.Fleet) error {
 	return take(params, f, f.Rollouts[0], func(string) (string, bool) { return "", false })
 }
@@ -150,11 +153,11 @@ func take(params any, f *manifest.Fleet, ro manifest.Object, given func(param st
 	return nil
 }
 
-// name is such as "shop/checkout".
+// qualifiedName returns the Rollout's namespace and name, such as "shop/checkout".
 func name(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), "Rollout ") }
 
-// Blame says of a parameter that cannot be used, and that the manifest has set, where it
-// stands there.
+// WithManifestLocation rewrites an error about a parameter that came from the manifest, so that it
+// points to the manifest's field. It returns other errors unchanged.
 func Blame(params any, err error) error {
 	holder, ok := params.(Holder)
 	bad, isField := errors.AsType[*scenario.FieldError](err)
@@ -172,7 +175,8 @@ func Blame(params any, err error) error {
 	return err
 }
 
-// find reads the file and chooses the Rollout.
+// findRollout reads a FILE or FILE#NAME reference and returns the manifests and the selected
+// Rollout.
 func find(named, dir string) (*manifest.Fleet, manifest.Object, error) {
 	path, wanted := named, ""
 	if i := strings.LastIndex(named, "#"); i >= 0 {
@@ -189,7 +193,7 @@ func find(named, dir string) (*manifest.Fleet, manifest.Object, error) {
 	return f, ro, err
 }
 
-// choose finds the Rollout of a name, or the only one.
+// selectRollout returns the Rollout with the given name, or the only Rollout if the name is empty.
 func choose(f *manifest.Fleet, path, wanted string) (manifest.Object, error) {
 	var names []string
 	var found []manifest.Object
@@ -209,7 +213,7 @@ func choose(f *manifest.Fleet, path, wanted string) (manifest.Object, error) {
 	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found), some(names), path, names[0])
 }
 
-// some are the first of many names.
+// abbreviateList joins the first five names and counts the rest.
 func some(names []string) string {
 	const most = 5
 	if len(names) > most {
@@ -218,13 +222,13 @@ func some(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Reading is a Rollout that was read, for any number of scenarios to take.
+// ParsedRollout is a validated Rollout that can fill the parameters of any number of scenarios.
 type Reading struct {
 	reading
 	values map[string]value
 }
 
-// reading is a manifest that is being read.
+// manifestReader holds the state of reading one Rollout.
 type reading struct {
 	fleet *manifest.Fleet
 	from  manifest.Object
@@ -240,11 +244,12 @@ func (r *reading) replace(format string, args ...any) {
 	r.Replaced = append(r.Replaced, fmt.Sprintf(format, args...))
 }
 
-// Read checks a Rollout of a fleet, says what parameters it sets, and keeps what a cluster
-// gets.
+// Read validates ro, extracts its parameter values, and prepares it for a cluster with simulated
+// pods.
 func Read(f *manifest.Fleet, ro manifest.Object) (*Reading, error) { return read(f, ro, false) }
 
-// read is Read; itself: the drill makes that very Rollout, and not one with its values.
+// read implements Read. createsRollout is true if the drill creates the user's Rollout itself
+// instead of copying its values.
 func read(f *manifest.Fleet, ro manifest.Object, itself bool) (*Reading, error) {
 	r := &Reading{reading: reading{fleet: f, from: ro, Subject: &Subject{Place: ro.Place(), Name: name(ro)}}}
 	if flaw := manifest.Flaw(ro); flaw != "" {
@@ -260,10 +265,10 @@ func read(f *manifest.Fleet, ro manifest.Object, itself bool) (*Reading, error) 
 	return r, r.prepare()
 }
 
-// Sets says whether the Rollout itself sets a parameter.
+// SetsParam reports whether the manifest sets param explicitly.
 func (r *Reading) Sets(param string) bool { return r.values[param].set }
 
-// Fill lets the Rollout set the parameters that nobody gave.
+// Fill sets the parameters that the user did not specify to the Rollout's values.
 func (r *Reading) Fill(params any, given func(param string) bool) error {
 	of := *r.Subject
 	of.Fields, of.Notes = map[string]string{}, slices.Clone(of.Notes)
@@ -278,7 +283,7 @@ func (r *Reading) Fill(params any, given func(param string) bool) error {
 	return nil
 }
 
-// fill sets the parameters that nobody gave, and notes what the scenario has no parameter for.
+// fill sets the unspecified parameters and notes the fields that the scenario has no parameter for.
 func (r *reading) fill(params any, values map[string]value, given func(string) bool) error {
 	known := scenario.Describe(params)
 	if err := r.fits(known); err != nil {
@@ -307,7 +312,7 @@ func (r *reading) fill(params any, values map[string]value, given func(string) b
 	return json.Unmarshal(raw, params)
 }
 
-// unheeded notes what the manifest sets and the scenario has no parameter for.
+// noteIgnored notes the fields that the manifest sets but the scenario has no parameter for.
 func (r *reading) unheeded(known []scenario.Param, values map[string]value) {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -324,10 +329,10 @@ func has(known []scenario.Param, name string) bool {
 	return slices.ContainsFunc(known, func(p scenario.Param) bool { return p.Name == name })
 }
 
-// OtherStrategy is the error of a scenario that is not about such a Rollout, which is in order.
+// StrategyMismatchError reports a valid Rollout whose strategy the scenario does not cover.
 type OtherStrategy struct{ error }
 
-// fits refuses a strategy that the scenario is not about.
+// checkStrategy returns an error if the scenario does not cover the Rollout's strategy.
 func (r *reading) fits(known []scenario.Param) error {
 	blue := r.typed.Spec.Strategy.BlueGreen != nil
 	routing := slices.IndexFunc(known, func(p scenario.Param) bool { return p.Name == "routing" })

@@ -12,13 +12,13 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// A value is what the manifest says of a parameter, and where. One that is not set there is
-// the default of Argo Rollouts.
+// paramValue is a parameter's value in the manifest and its field path. If set is false, the value
+// is the Argo Rollouts default.
 type value struct {
 	path string
 	of   any
 	set  bool
-	// note is what to say where the value is used.
+	// note is reported when the value is used.
 	note string
 }
 
@@ -31,7 +31,7 @@ const (
 	progressDeadline = 600
 )
 
-// suits refuses what the model cannot follow.
+// checkSupported rejects Rollout features that the model cannot simulate.
 func (r *reading) suits(itself bool) error {
 	canary := r.typed.Spec.Strategy.Canary
 	if canary == nil {
@@ -80,7 +80,7 @@ func (r *reading) suitsIstio(istio *v1alpha1.IstioTrafficRouting) error {
 	return nil
 }
 
-// VirtualServices are those that are named, one or several.
+// VirtualServices returns the VirtualServices named in either virtualService or virtualServices.
 func VirtualServices(istio *v1alpha1.IstioTrafficRouting) []v1alpha1.IstioVirtualService {
 	if istio.VirtualService != nil {
 		return []v1alpha1.IstioVirtualService{*istio.VirtualService}
@@ -88,7 +88,8 @@ func VirtualServices(istio *v1alpha1.IstioTrafficRouting) []v1alpha1.IstioVirtua
 	return istio.VirtualServices
 }
 
-// router is the traffic router that the controller finds, "" if it finds none.
+// router returns the name of the traffic router that the controller would use, or "" if it would
+// find none.
 func (r *reading) router() string {
 	t := r.typed.Spec.Strategy.Canary.TrafficRouting
 	switch {
@@ -114,7 +115,7 @@ func (r *reading) router() string {
 	return ""
 }
 
-// values are what the manifest says of parameters, by their names in all scenarios.
+// values returns the manifest's values by parameter name. All scenarios use the same names.
 func (r *reading) values() map[string]value {
 	spec := r.typed.Spec
 	out := map[string]value{
@@ -184,8 +185,9 @@ func or(n *int32, fallback int) int {
 	return int(*n)
 }
 
-// replicas are those of the manifest, or the most that an autoscaler beside it allows: a
-// version's first pods are the fewer of them, the more there are.
+// replicas returns the maximum of the Rollout's autoscaler if it has one, and spec.replicas
+// otherwise. The maximum is the worst case, because a new version's first pods are then the
+// smallest fraction of the total.
 func (r *reading) replicas() value {
 	if by := r.fleet.Scaler(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
@@ -199,8 +201,8 @@ func (r *reading) replicas() value {
 	return out
 }
 
-// bounded is a value as the scenario takes it: a delay that it does not is made shorter or
-// longer, which changes how long things take and nothing else.
+// clampDelay limits a delay to the parameter's bounds, which affects only the run's duration. It
+// returns other values unchanged.
 func (r *reading) bounded(p scenario.Param, v value) any {
 	var low, high int
 	n, isNumber := v.of.(int)

@@ -21,7 +21,7 @@ import (
 
 type fields = map[string]any
 
-// Act does what the move of a stop says, and waits for nothing that follows.
+// ApplyMove applies the move of stop. It does not wait for the controller to react.
 func (s *Script) Act(ctx context.Context, stop rollouts.Stop) error {
 	defer func() { s.before, s.made = stop.Row, s.Stage.Clock.Now() }()
 	if err := s.ready(ctx, stop.Move); err != nil {
@@ -33,7 +33,7 @@ func (s *Script) Act(ctx context.Context, stop rollouts.Stop) error {
 	return s.Send(ctx, stop.Move)
 }
 
-// ready tells simulated pods what a move means for them.
+// updateReadiness tells the simulated pods how many of them may be ready after mv.
 func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
 	pods := s.Stage.Readiness
 	if pods == nil || mv.Act == rollouts.ActElapse || mv.Act == rollouts.ActNone {
@@ -54,7 +54,8 @@ func (s *Script) ready(ctx context.Context, mv rollouts.Move) error {
 	return nil
 }
 
-// Send makes what of a move is written to the cluster, or done to the controller.
+// Send applies mv to the cluster or to the controller process. Moves that only change pod readiness
+// or let time pass need no action here.
 func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 	ro := &v1alpha1.Rollout{ObjectMeta: metav1.ObjectMeta{Namespace: s.Stage.Namespace, Name: s.names().rollout}}
 	switch mv.Act {
@@ -69,7 +70,7 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 	case rollouts.ActWeight:
 		return s.editWeight(ctx, mv.Count)
 	case rollouts.ActPass:
-		return s.endAnalyses(ctx, `{"spec":{"terminate":true}}`) // one without a measurement is successful then
+		return s.endAnalyses(ctx, `{"spec":{"terminate":true}}`) // a terminated AnalysisRun without measurements counts as successful
 	case rollouts.ActFail:
 		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"the script says so"}}`)
 	case rollouts.ActRestart:
@@ -90,7 +91,7 @@ func (s *Script) Send(ctx context.Context, mv rollouts.Move) error {
 	return s.command(ctx, ro, mv)
 }
 
-// command patches the Rollout by what it is now.
+// runCommand fetches the Rollout and applies a spec edit or a kubectl plugin command to it.
 func (s *Script) command(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.Move) error {
 	if err := s.Stage.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
 		return fmt.Errorf("the Rollout is not there: %w", err)
@@ -115,7 +116,7 @@ func (s *Script) deploy(ctx context.Context, o client.Object, version string) er
 		return s.patch(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
 	}
 	newest := s.running
-	for _, stop := range s.Stops { // the CRDs of later releases, before anything is there
+	for _, stop := range s.Stops { // install the CRDs of later releases before creating any object
 		if mv := stop.Move; mv.Act == rollouts.ActController && Newer(mv.Version, newest) {
 			newest = mv.Version
 			if err := s.Stage.Install(ctx, newest); err != nil {
@@ -127,7 +128,7 @@ func (s *Script) deploy(ctx context.Context, o client.Object, version string) er
 	return s.create(ctx, s.Stage)
 }
 
-// Newer says whether version a is a later release than b.
+// IsNewerRelease reports whether version a is a later release than version b.
 func Newer(a, b string) bool {
 	return semver.Compare(scenario.ModelVersion(a), scenario.ModelVersion(b)) > 0
 }
@@ -144,7 +145,8 @@ func (s *Script) patch(ctx context.Context, o client.Object, spec fields) error 
 	return nil
 }
 
-// editWeight writes the weights of manifests/rollback/services.yaml as somebody beside the controller.
+// editWeight overwrites the VirtualService weights from manifests/rollback/services.yaml, as a
+// client other than the controller would.
 func (s *Script) editWeight(ctx context.Context, weight int) error {
 	const set = `{"op":"add","path":"/spec/http/1/route/%d/weight","value":%d}`
 	vs := istio("VirtualService", Name, nil)
@@ -152,8 +154,9 @@ func (s *Script) editWeight(ctx context.Context, weight int) error {
 	return s.Stage.Client.Patch(ctx, vs, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
 
-// unpin takes the hash out of the selector of the stable or active Service. That wakes no
-// controller (service/service.go:169, v1.8.2), so an annotation does, when its watch has had time.
+// unpin removes the pod template hash from the selector of the stable or active Service. That
+// change does not trigger a reconcile (service/service.go:169, v1.8.2), so unpin waits for the
+// controller's watch to catch up and then annotates the Rollout to trigger one.
 func (s *Script) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
 	name := cmp.Or(s.names().active, s.names().stable)
 	if now := s.now(); pingIsStable(&now.rollout) {
@@ -166,7 +169,7 @@ func (s *Script) unpin(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return s.Stage.Client.Patch(ctx, ro, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/woken":"%d"}}}`, s.Stage.Clock.Now().Unix())))
 }
 
-// endAnalyses patches every analysis that runs.
+// endAnalyses applies patch to every AnalysisRun that has not completed.
 func (s *Script) endAnalyses(ctx context.Context, patch string) error {
 	runs := &v1alpha1.AnalysisRunList{}
 	if err := s.Stage.Client.List(ctx, runs, client.InNamespace(s.Stage.Namespace)); err != nil {

@@ -11,34 +11,36 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// A Drill is the parameters of a scenario about a Rollout.
+// DrillParams is implemented by the parameters of every Rollout scenario.
 type Drill interface {
-	// Remarks are notes on where they are from, and on what of them is left out.
+	// Remarks returns notes on where the values came from and which of them are ignored.
 	Remarks() []string
-	// Check refuses what cannot be played.
+	// Check returns an error if the parameters cannot be run.
 	Check(on Setting) error
-	// Plan plays them on the model.
+	// Plan simulates the scenario on the controller model.
 	Plan(on Setting) *Plan
 }
 
-// A Setting is where a drill is played, with the release of Argo Rollouts and its rules.
+// Environment is a scenario's input together with the Argo Rollouts release under test and the
+// model rules for that release.
 type Setting struct {
 	scenario.Input
 	Version string
 	Rules   rollouts.Rules
 }
 
-// SettingOf is that of an input. Without a release the rules are the newest.
+// NewEnvironment returns the environment for in. It uses the newest rules if in names no release.
 func SettingOf(in scenario.Input) Setting {
 	version := in.Versions[scenario.ArgoRollouts]
 	rules, _ := rollouts.RulesFor(version)
 	return Setting{in, version, rules}
 }
 
-// Base is all of a scenario but its name and defaults, which are a Drill.
+// Base implements the methods that Rollout scenarios share. A scenario embeds it and adds Name,
+// Summary and Defaults, which must return a DrillParams.
 type Base struct{}
 
-// Needs: which pods are ready is the script's to say.
+// Needs requires a service mesh and pods whose readiness the script controls.
 func (Base) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh}
 }
@@ -53,7 +55,7 @@ func (Base) Expected(params any) time.Duration {
 
 func planOf(in scenario.Input) *Plan { return in.Params.(Drill).Plan(SettingOf(in)) }
 
-// Check refuses what the controller would refuse, and what takes no course that can be judged.
+// Check rejects parameters that the controller would reject or whose run could not be judged.
 func (Base) Check(params any, versions map[string]string) error {
 	if err := scenario.CheckBounds(params); err != nil {
 		return err
@@ -70,7 +72,7 @@ func checked(in scenario.Input) (*Plan, error) {
 	return plan, plan.Refused
 }
 
-// Answer is Check, and claims and guards of the same play.
+// Answer validates the parameters and returns the claims and guards, using a single simulation.
 func (Base) Answer(in scenario.Input) (judge.Prediction, error) {
 	plan, err := checked(in)
 	if err != nil {
@@ -79,14 +81,14 @@ func (Base) Answer(in scenario.Input) (judge.Prediction, error) {
 	return plan.answer(judge.Prediction{}, in.Guards), nil
 }
 
-// Predict plays the moves on the model of the version.
+// Predict simulates the moves on the model of the release under test.
 func (Base) Predict(in scenario.Input) (judge.Prediction, error) {
 	out := planOf(in).Predict(in.Guards)
 	out.Notes = append(out.Notes, in.Params.(Drill).Remarks()...)
 	return out, nil
 }
 
-// Script makes the moves.
+// Script applies the planned moves to the cluster.
 func (Base) Script(ctx context.Context, params any, st *driver.Stage) error {
 	return NewScript(params, st).Run(ctx)
 }

@@ -9,30 +9,31 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// The guards of a Rollout, each with one unit. Their series have the same names.
+// IDs of the Rollout guards. Each guard has one unit and reads the series of the same name.
 const (
 	Overload       = "overload"
-	CanaryOverload = "canary-overload" // of v1, where that is rolled back to
+	CanaryOverload = "canary-overload" // overload of v1 during a rollback to it
 	MissingPods    = "missing-pods"
 	MissingPercent = "missing-percent"
 	Nobody         = "to-nobody"
-	// Missing is MissingPods in some scenarios and MissingPercent in others.
+	// Missing is an alias for MissingPods in some scenarios and for MissingPercent in others.
 	Missing = "missing"
 )
 
-// Limits unless a drill sets others.
+// Default guard limits. A drill can override them.
 const (
-	// OverloadLimit is half as much again as a pod's fair share: what a service that is sized
-	// for its peak and a third of headroom can take for a while.
+	// OverloadLimit is 1.5 times a pod's normal load. A service that keeps a third of its capacity
+	// free at peak can sustain that for a while.
 	OverloadLimit = 1.5
-	// NobodyLimit and MissingLimit: no request without a pod, no pod too few.
+	// NoReadyPodTrafficLimit and MissingLimit allow no traffic without a ready pod, and no missing
+	// pod.
 	NobodyLimit  = 0
 	MissingLimit = 0
-	// percentLimit is what maxUnavailable lets go by default.
+	// missingPercentLimit equals the default maxUnavailable of 25 %.
 	percentLimit = 25
 )
 
-// A gauge is what a guard watches.
+// guardMetric is the quantity that a guard measures, with its default limit and description.
 type gauge struct {
 	value              func(*load) float64
 	limit              float64
@@ -49,16 +50,16 @@ var gauges = map[string]gauge{
 
 func (g gauge) sentence() string { return g.doc + ": " + g.formula }
 
-// A Guard is one of the above under the name that a scenario gives it.
+// GuardAlias maps the name that a scenario gives a guard to the ID of the metric it measures.
 type Guard struct{ Name, Is string }
 
-// Guards are those that a scenario has unasked, an overload first. A drill gets any other by
-// giving it a limit.
+// GuardSet lists the guards that a scenario evaluates by default. The first must be an overload
+// guard. A drill enables any other guard by setting a limit for it.
 type Guards []Guard
 
 var usual = Guards{{Overload, Overload}, {Missing, MissingPods}, {Nobody, Nobody}}
 
-// Names are all that a drill can give a limit, with their meaning.
+// Descriptions returns the description of every guard that a drill can set a limit for, by name.
 func (all Guards) Names() map[string]string {
 	out := map[string]string{}
 	for _, g := range append(slices.Clone(usual), Guard{Is: MissingPercent}) {
@@ -71,7 +72,8 @@ func (all Guards) Names() map[string]string {
 	return out
 }
 
-// asked are the guards of a drill: one that it names goes by that name.
+// selected returns the default guards plus those named in limits. If limits names a default guard
+// by its metric ID, the guard takes that name.
 func (all Guards) asked(limits map[string]float64) Guards {
 	out := slices.Clone(all)
 	for _, name := range slices.Sorted(maps.Keys(limits)) {
@@ -87,7 +89,7 @@ func (all Guards) asked(limits map[string]float64) Guards {
 	return out
 }
 
-// Guarded are the guards with the worst that the trace passes through.
+// PredictGuards returns the drill's guards, each with the worst value that the simulation reaches.
 func (p *Plan) Guarded(limits map[string]float64) (out []judge.Guard) {
 	var values []func(*load) float64
 	for _, g := range p.Guards.asked(limits) {
@@ -104,7 +106,7 @@ func (p *Plan) Guarded(limits map[string]float64) (out []judge.Guard) {
 	return out
 }
 
-// gauges are the series of the guards.
+// guardSeries defines the series that the guards read.
 func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
 	inputs := []string{Wanted}
 	for _, v := range p.Versions {
@@ -141,10 +143,12 @@ func (p *Plan) gauges(limits map[string]float64) (out []series.Definition) {
 	return out
 }
 
-// states are what the rows pass through: pods change, and then in a pass services are moved
-// first, then the subsets, then the weight, unless the weight is first; then ReplicaSets are
-// sized. It is not sure that pods which a pass takes end before the next one has routed,
-// if that follows at once.
+// forEachLoad yields the traffic load in every intermediate state of the trace. Pod availability
+// changes first. A reconcile then updates the Services, the subsets and the weight (the weight
+// precedes the subsets if WeightFirst is set), and finally scales the ReplicaSets.
+//
+// sure is false if a state may not occur on a real cluster: pods that one reconcile scales down may
+// outlive the routing update of a reconcile that follows immediately.
 func (p *Plan) states(yield func(l *load, sure bool)) {
 	l, sure := &load{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	show := func(r *rollouts.Row) {
@@ -160,7 +164,7 @@ func (p *Plan) states(yield func(l *load, sure bool)) {
 	for i := range p.Rows {
 		r := &p.Rows[i]
 		mid.Available = p.beforeSizing(&mid, r)
-		show(&mid) // pods come and go before the controller answers
+		show(&mid) // pod availability changes before the controller reacts
 		mid.Active, mid.CanaryService, mid.StableService = r.Active, r.CanaryService, r.StableService
 		if r.WeightFirst {
 			mid.Weight = r.Weight
@@ -174,7 +178,7 @@ func (p *Plan) states(yield func(l *load, sure bool)) {
 	}
 }
 
-// beforeSizing are the available pods of a row before its pass took any away.
+// availableBeforeScaling returns the available pods of row r before its reconcile scaled any down.
 func (p *Plan) beforeSizing(last, r *rollouts.Row) map[string]int {
 	out := r.Available
 	for _, v := range p.Versions {

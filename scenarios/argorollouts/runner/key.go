@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Predict makes the answer key, with limits of guards that are not the usual ones.
+// Predict builds the full prediction. limits overrides the default guard limits.
 func (p *Plan) Predict(limits map[string]float64) judge.Prediction {
 	return p.answer(judge.Prediction{
 		Model: "rollouts " + string(p.Rules.Group), Notes: p.Notes, Definitions: append(p.definitions(), p.gauges(limits)...),
@@ -18,7 +18,7 @@ func (p *Plan) Predict(limits map[string]float64) judge.Prediction {
 	}, limits)
 }
 
-// answer adds claims and guards.
+// addClaimsAndGuards returns out with the plan's claims and guards added.
 func (p *Plan) answer(out judge.Prediction, limits map[string]float64) judge.Prediction {
 	out.Guards, out.InVain = p.Guarded(limits), p.InVain
 	if p.Ask != nil {
@@ -29,7 +29,8 @@ func (p *Plan) answer(out judge.Prediction, limits map[string]float64) judge.Pre
 	return out
 }
 
-// Basis are the places of rules; those that the release does not have are left out.
+// SourceRefs returns the upstream source locations of rules. It skips rules that the release does
+// not have.
 func (p *Plan) Basis(rules ...rollouts.Rule) (out []string) {
 	for _, r := range rules {
 		if b := p.Rules.Basis(r); b.Line > 0 && (r != rollouts.RuleSubsetGuard || p.BySubsets()) {
@@ -39,34 +40,35 @@ func (p *Plan) Basis(rules ...rollouts.Rule) (out []string) {
 	return out
 }
 
-// Claim is one that rests on rules.
+// NewClaim returns a claim that cites the source locations of rules.
 func (p *Plan) Claim(id, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: p.Basis(rules...), Check: check}
 }
 
-// In is the check that a series has exactly the values of a part of the trace.
+// SequenceCheck returns a check that, within window, the named series takes exactly the values it
+// has in trace.
 func (p *Plan) In(trace rollouts.Trace, window series.Window, of string) judge.Sequence {
 	return judge.Sequence{Of: of, Want: judge.Numbers(trace.Sequence(p.modelled(of))...), Window: window}
 }
 
-// Takes claims that a series has exactly the values of the trace.
+// SequenceClaim claims that the named series takes exactly the simulated values, in order.
 func (p *Plan) Takes(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
 	return p.Claim(id, sentence, p.In(p.Trace, p.Drilled(), of), rules...)
 }
 
-// Ends claims that a series has the value at the end that the trace has.
+// FinalValueClaim claims that the named series ends at the simulated final value.
 func (p *Plan) Ends(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
 	return p.Claim(id, sentence, judge.Final{Of: of, Want: series.Number(float64(p.modelled(of)(p.Final()))), Window: p.Drilled()}, rules...)
 }
 
-// Weights claims those of the canary.
+// WeightsClaim claims the sequence of canary weights.
 func (p *Plan) Weights() judge.Claim {
 	out := p.Takes("weights", "the canary weight takes exactly these values, in this order", Weight)
 	out.Basis = p.WeightBasis(p.Trace)
 	return out
 }
 
-// WeightBasis lists the rules that the weights of a trace came from, in order.
+// WeightSourceRefs returns the source locations of the rules that chose the weights in t, in order.
 func (p *Plan) WeightBasis(t rollouts.Trace) (out []string) {
 	var seen []rollouts.Basis
 	for i, weight := 0, t.Start.Weight; i < len(t.Rows); i++ {
@@ -82,16 +84,16 @@ func (p *Plan) WeightBasis(t rollouts.Trace) (out []string) {
 	return append(out, p.Basis(rollouts.RuleStableGuard, rollouts.RuleSubsetGuard)...)
 }
 
-// withheld says whether the pass left the weight that it had decided unwritten.
-// The subset guard of some versions holds the DestinationRule only.
+// isWeightWithheld reports whether the reconcile computed a weight but did not write it. The subset
+// check of some releases does not count, because it blocks only the DestinationRule.
 func withheld(r *rollouts.Row) bool { return r.Err != "" || r.Held == "G" }
 
-// Sizes claims those of a version's ReplicaSet.
+// SizesClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
 func (p *Plan) Sizes(id, version string) judge.Claim {
 	return p.Takes(id, "the ReplicaSet of "+version+" takes exactly these sizes, in this order", Size(version), p.SizeRules()...)
 }
 
-// SizeRules are those by which ReplicaSets are sized.
+// SizeRules returns the model rules that decide ReplicaSet sizes for the Rollout's strategy.
 func (p *Plan) SizeRules() []rollouts.Rule {
 	switch {
 	case p.blueGreen():
@@ -102,23 +104,25 @@ func (p *Plan) SizeRules() []rollouts.Rule {
 	return []rollouts.Rule{rollouts.RuleCounts, rollouts.RuleFloor, rollouts.RuleCanaryScale, rollouts.RuleScaling, rollouts.RuleScaleDown, rollouts.RuleIntermediate, rollouts.RuleDelaysAbort}
 }
 
-// Indices claims those of the steps.
+// StepIndexClaim claims the sequence of canary step indices.
 func (p *Plan) Indices() judge.Claim {
 	return p.Takes("steps", "the step index takes exactly these values, in this order", Index, rollouts.RuleReset, rollouts.RuleAtDesired, rollouts.RuleWindowSkips)
 }
 
-// Aborts claims whether an abort lasts.
+// AbortStatusClaim claims the sequence of status.abort values, which shows whether an abort
+// persists.
 func (p *Plan) Aborts(id string) judge.Claim {
 	return p.Takes(id, "status.abort takes exactly these values (1 = aborted), in this order", Abort, rollouts.RuleBranchC, rollouts.RuleRemoveAbort)
 }
 
-// Told claims whether anybody is told of an abort.
+// AbortEventsClaim claims how many RolloutAborted events the controller logs.
 func (p *Plan) Told(id string, rules ...rollouts.Rule) judge.Claim {
 	n := p.Count(rollouts.EventAborted)
 	return p.Claim(id, "how often the controller logs RolloutAborted", judge.Count{Of: Aborted, Min: n, Max: n, Witness: Logged, Window: p.Drilled()}, rules...)
 }
 
-// Promotion claims the reason of the one promotion, or that there is none.
+// PromotionClaim claims the reason that the controller logs for the promotion, or that it never
+// promotes.
 func (p *Plan) Promotion() judge.Claim {
 	if _, ok := p.Completed(); ok {
 		return p.promotions("promotion", "the controller logs this reason for the promotion, once")
@@ -145,8 +149,8 @@ func (p *Plan) promotes() []rollouts.Rule {
 	return []rollouts.Rule{rollouts.RulePromote, rollouts.RulePromoteCount, rollouts.RulePromoteWindow}
 }
 
-// Exposure is the greatest weight of a version while it lacks pods of its full size, and how
-// many were available when that came.
+// ExposureCheck returns a check of the highest canary weight while version has fewer available pods
+// than spec.replicas, and of how many were available when that weight was set.
 func (p *Plan) Exposure(version string) judge.Extremum {
 	weight, available, _ := p.MaxWeightWhile(version, p.Spec.Replicas)
 	out := judge.Extremum{Of: Weight, While: Is(Available(version), judge.Less, p.Spec.Replicas), Want: float64(weight), Window: p.Drilled()}
@@ -156,16 +160,17 @@ func (p *Plan) Exposure(version string) judge.Extremum {
 	return out
 }
 
-// Is compares a series with a number.
+// NewCondition returns a condition that compares the named series with n.
 func Is(of string, op judge.Op, n int) judge.Cond {
 	return judge.Cond{Series: of, Op: op, Value: series.Number(float64(n))}
 }
 
-// MaxSilence: an idle controller's CPU seconds, sampled each second and kept when they
-// changed, were silent for 2 to 4 s in the recordings of results/baselines.
+// MaxSilence is the longest gap between CPU samples for which the controller still counts as alive.
+// CPU time is sampled every second and recorded only when it changes. An idle controller leaves
+// gaps of 2 to 4 s in the recordings in results/baselines.
 const MaxSilence = 6 * time.Second
 
-// Still claims that series do not change after the end.
+// UnchangedClaim claims that the named series do not change during the final quiet period.
 func (p *Plan) Still(id, sentence string, of ...string) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: []string{"no rule of the model has anything left to do"},
@@ -173,7 +178,8 @@ func (p *Plan) Still(id, sentence string, of ...string) judge.Claim {
 	}
 }
 
-// Moving are the series of pods, steps and weight.
+// ProgressSeries returns the names of the series that change during an update: phase, pod counts,
+// step index and traffic routing.
 func (p *Plan) Moving() []string {
 	out := []string{Phase, Completed}
 	for _, v := range p.Versions {
@@ -188,13 +194,14 @@ func (p *Plan) Moving() []string {
 	return append(out, Weight, Index)
 }
 
-// Many is how often a controller that does not come to rest moves a selector in a step, at
-// the least: in runs it was 10 to 40 times a second, on a machine with ten times more to do
-// than it could once 13 times in all.
+// MinSelectorFlaps is the minimum number of Service selector changes in one step that counts as a
+// reconcile loop. Real loops made 10 to 40 changes per second. The lowest total was 13, on a
+// machine overloaded tenfold.
 const Many = 5
 
-// Flaps claims that the canary Service goes to and fro: each pass over an aborted canary with
-// pods points it there and back, which wakes the next one.
+// FlappingClaim claims that the canary Service's selector flaps. Each reconcile of an aborted
+// canary that still has pods points the Service at the canary and back, which triggers the next
+// reconcile.
 func (p *Plan) Flaps(id string, in series.Window) judge.Claim {
 	return p.Claim(id, `in the step "`+in.From+`" the canary Service goes to the aborted version and back, again and again`,
 		judge.Count{Of: Switches, Min: Many, Max: judge.Unbounded, Witness: Logged, Window: in}, rollouts.RuleCanaryService, rollouts.RuleServiceBack)

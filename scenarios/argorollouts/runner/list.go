@@ -10,17 +10,19 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// A List is moves that are the same whatever the controller does.
+// MoveList is a fixed sequence of moves that does not depend on how the controller reacts.
 type List = []rollouts.Move
 
-// First is a player that has brought v1 up, and goes on with the set-up.
+// DeployInitialVersion returns a simulator in which v1 is deployed and fully ready. The simulator
+// is still in the set-up phase.
 func First(m *rollouts.Machine) *rollouts.Player {
 	p := rollouts.NewPlayer(m)
 	p.Leg(StepSetUp, rollouts.Deploy(V1), rollouts.Ready(V1, m.Spec().Replicas), rollouts.Elapse(rollouts.Apart))
 	return p
 }
 
-// Listed is the plan of a set-up after v1 and of a drill, in which each move is a leg.
+// PlanFromMoves returns a plan that deploys v1, applies the setUp moves, and then runs each drill
+// move as a phase of its own.
 func Listed(on Setting, spec rollouts.Spec, quiet scenario.Duration, setUp List, drill ...List) *Plan {
 	p := First(rollouts.NewMachine(on.Rules, spec))
 	p.Leg(StepSetUp, setUp...)
@@ -33,8 +35,8 @@ func Listed(on Setting, spec rollouts.Spec, quiet scenario.Duration, setUp List,
 	return out
 }
 
-// OneByOne are moves that let the pods of a version become ready one after the other, up
-// to a number, the first being after from.
+// ReadyOneByOne returns moves that raise a version's ready pod count from from+1 to to, one pod at
+// a time.
 func OneByOne(version string, from, to int) (out List) {
 	for n := from + 1; n <= to; n++ {
 		out = append(out, rollouts.Ready(version, n))
@@ -42,7 +44,7 @@ func OneByOne(version string, from, to int) (out List) {
 	return out
 }
 
-// Canary are the parameters that lists about a canary share.
+// CanaryParams holds the parameters shared by canary scenarios that use a fixed MoveList.
 type Canary struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
@@ -53,7 +55,7 @@ type Canary struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 }
 
-// DefaultCanary is ten pods and a pause at half of the traffic.
+// DefaultCanaryParams returns a Rollout with ten pods that pauses at 50 % of the traffic.
 func DefaultCanary() Canary {
 	return Canary{
 		Replicas: 10, Routing: string(rollouts.RoutingServices), ScaleDownDelay: 2,
@@ -61,7 +63,7 @@ func DefaultCanary() Canary {
 	}
 }
 
-// Spec is the Rollout as the model knows it.
+// Spec returns the Rollout spec for the model.
 func (c Canary) Spec() rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: c.Replicas, MinPods: c.MinPodsPerReplicaSet, Steps: c.Steps.Model(), Routing: rollouts.Routing(c.Routing),
@@ -69,7 +71,8 @@ func (c Canary) Spec() rollouts.Spec {
 	}
 }
 
-// Adapt takes a manifest's timed pauses for such as the script promotes.
+// Adapt replaces the timed pauses of a user's manifest with indefinite ones, which the script
+// promotes.
 func (c *Canary) Adapt(given func(param string) bool) (notes []string) {
 	if !given("steps") {
 		c.Steps, notes = c.Steps.Endless()
@@ -77,11 +80,11 @@ func (c *Canary) Adapt(given func(param string) bool) (notes []string) {
 	return notes
 }
 
-// Remarks are those on the steps and on the manifest.
+// Remarks returns notes on the steps and on the user's manifest.
 func (c *Canary) Remarks() []string { return append(c.Steps.Notes(), c.Manifest.Remarks()...) }
 
-// Check refuses what the controller would refuse, and steps of which the script does not
-// know when they end.
+// Check rejects parameters that the controller would reject, and steps whose end the script cannot
+// control.
 func (c Canary) Check(on Setting) error {
 	if c.DynamicStableScale && c.MinPodsPerReplicaSet > 0 {
 		return scenario.Refuse("minPodsPerReplicaSet", "does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
@@ -89,8 +92,8 @@ func (c Canary) Check(on Setting) error {
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), CheckSteps("steps", c.Steps))
 }
 
-// CheckSteps refuses steps that do not begin with a weight above 0 and a pause without an
-// end, where the script interferes, and others than setWeight and such pauses.
+// CheckSteps requires steps to start with a weight above 0 and an indefinite pause, where the
+// script intervenes. It also rejects setCanaryScale steps and timed pauses.
 func CheckSteps(field string, steps rolloutspec.Steps) error {
 	if err := steps.Check(); err != nil {
 		return err
@@ -106,20 +109,20 @@ func CheckSteps(field string, steps rolloutspec.Steps) error {
 	return nil
 }
 
-// First is how many pods the canary has at the first weight of the steps.
+// FirstStepPods returns the number of canary pods at the first weight of steps.
 func (c Canary) First(steps rolloutspec.Steps) int {
 	n := rollouts.ShareOf(c.Replicas, *steps[0].SetWeight, 100)
 	return min(max(n, c.MinPodsPerReplicaSet), c.Replicas)
 }
 
-// ToPause deploys a version, lets the pods of its first weight become ready one by one,
-// and those that come later as they come.
+// MovesToFirstPause returns moves that deploy version and make the pods of its first step ready one
+// by one. Pods created later become ready immediately.
 func (c Canary) ToPause(version string) List {
 	out := append(List{rollouts.Deploy(version)}, OneByOne(version, 0, c.First(c.Steps))...)
 	return append(out, rollouts.Ready(version, c.Replicas))
 }
 
-// Promotions are as many promotions as the steps have pauses.
+// PromoteEachPause returns one promote move for each pause in steps.
 func Promotions(steps rolloutspec.Steps) List {
 	var out List
 	for _, step := range steps {
@@ -130,5 +133,6 @@ func Promotions(steps rolloutspec.Steps) List {
 	return out
 }
 
-// Gone lets the delay pass after which an old ReplicaSet has no pods.
+// WaitForScaleDown returns a move that waits out scaleDownDelaySeconds, after which the old
+// ReplicaSet has no pods.
 func (c Canary) Gone() List { return List{rollouts.Elapse(c.ScaleDownDelay)} }

@@ -6,15 +6,15 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// A load is what share of the traffic each version gets, in percent, and how many of its
-// pods are available.
+// trafficLoad holds each version's percentage of the traffic and its number of available pods.
 type load struct {
 	replicas, weight float64
 	share, available []float64
 }
 
-// give leads a part of the traffic to a version, or, as a selector without a hash does, to all
-// available pods alike. Without one it is lost.
+// assign sends percent of the traffic to the version at the given index. A negative index spreads
+// it evenly over all available pods, as a selector without a hash does. If there is no available
+// pod, it goes to the first version and counts as lost.
 func (l *load) give(version, percent int) {
 	total := l.total()
 	for i, n := range l.available {
@@ -66,8 +66,8 @@ func (l *load) nobody() float64 {
 	return lost
 }
 
-// route gives each version its share of the traffic. Versions are where they stand in the
-// load, -1 for none.
+// route splits the traffic between the versions. active, canary and stable are indices into
+// l.share, or -1 for no version.
 func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
 	l.weight = float64(weight)
 	switch {
@@ -81,27 +81,27 @@ func (l *load) route(spec *rollouts.Spec, active, canary, stable, weight int) {
 	}
 }
 
-// A Meter reads the guards off states of the model.
+// GuardMeter computes guard values from model states.
 type Meter struct {
 	Spec rollouts.Spec
 	load load
 }
 
-// Shares are those of the traffic that each ReplicaSet gets of what was read last, percent.
+// TrafficShares returns each ReplicaSet's percentage of the traffic in the last measured state.
 func (m *Meter) Shares() []float64 { return m.load.share }
 
-// Values are those of the guards.
+// GuardValues holds the values of the three default guards.
 type Values struct{ Overload, Missing, Nobody float64 }
 
-// All are the values by the guards' ids.
+// All yields each guard's ID and value.
 func (v Values) All() iter.Seq2[string, float64] {
 	return func(yield func(string, float64) bool) {
 		_ = yield(Overload, v.Overload) && yield(Missing, v.Missing) && yield(Nobody, v.Nobody)
 	}
 }
 
-// Read is what traffic meets in a state, with the replicas that it needs, and as many
-// available pods of each ReplicaSet as somebody counts.
+// Measure returns the guard values in state w. replicas is the number of pods that the traffic
+// needs, and available returns the number of available pods of a ReplicaSet.
 func (m *Meter) Read(w *rollouts.World, replicas int, available func(*rollouts.ReplicaSet) int) Values {
 	l := &m.load
 	l.replicas, l.share, l.available = float64(replicas), l.share[:0], l.available[:0]

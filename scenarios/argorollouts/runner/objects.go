@@ -16,21 +16,22 @@ import (
 	"reckon.dev/reckon/manifests"
 )
 
-// Names of the drill's objects, as manifests/ has them.
+// Names of the drill's objects, as declared in manifests/.
 const (
-	Name          = "drill" // of the Rollout and of what it routes by
+	Name          = "drill" // also the name of its VirtualService and DestinationRule
 	StableService = "drill-stable"
 	CanaryService = "drill-canary"
 	Route         = "primary"
 	StableSubset  = "stable"
 	CanarySubset  = "canary"
-	HeaderRoute   = "header" // the managed one
+	HeaderRoute   = "header" // the route managed by setHeaderRoute
 )
 
-// RevisionAnnotation is a Rollout's revision (utils/annotations/annotations.go, v1.8.3).
+// RevisionAnnotation is the annotation that holds a Rollout's revision
+// (utils/annotations/annotations.go, v1.8.3).
 const RevisionAnnotation = "rollout.argoproj.io/revision"
 
-// create makes the Rollout at v1, and what it refers to.
+// create creates the Rollout at v1 and the objects that it references.
 func (p *Plan) create(ctx context.Context, st *driver.Stage) error {
 	create := func(ctx context.Context, o k8s.Object) error {
 		o.SetNamespace(st.Namespace)
@@ -61,7 +62,7 @@ func (p *Plan) create(ctx context.Context, st *driver.Stage) error {
 	return nil
 }
 
-// manifests are the paths of what is there before the Rollout.
+// manifestPaths returns the manifests to apply before creating the Rollout.
 func (p *Plan) manifests() (out []string) {
 	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Analysis }) || p.blueGreen() && p.Spec.BlueGreen.Analysis {
 		out = append(out, "upgrade/analysis.yaml")
@@ -79,7 +80,8 @@ func (p *Plan) manifests() (out []string) {
 	return append(out, "rollback/"+string(p.Spec.Routing)+".yaml")
 }
 
-// drilled is the drill's Rollout, with what a manifest of somebody's own would bring.
+// buildDefaultRollout fills ro with the built-in Rollout, including the fields that a user's
+// manifest would otherwise provide.
 func (p *Plan) drilled(ro *v1alpha1.Rollout) error {
 	if err := decoder.DecodeFile(manifests.Files, "rollback/workload.yaml", ro); err != nil {
 		return fmt.Errorf("reading the Rollout's manifest: %w", err)
@@ -90,7 +92,7 @@ func (p *Plan) drilled(ro *v1alpha1.Rollout) error {
 	return nil
 }
 
-// strategy is that of the Rollout, before specify.
+// strategy returns the Rollout's strategy before applySpec adds the parameters.
 func (p *Plan) strategy() v1alpha1.RolloutStrategy {
 	if p.Own != nil {
 		return p.Own.Object().Spec.Strategy
@@ -114,7 +116,7 @@ func (p *Plan) strategy() v1alpha1.RolloutStrategy {
 	return v1alpha1.RolloutStrategy{Canary: c}
 }
 
-// istio lets a canary be routed by one VirtualService, or by two.
+// addIstioRouting configures c to route through one or two VirtualServices.
 func (p *Plan) istio(c *v1alpha1.CanaryStrategy) {
 	first := v1alpha1.IstioVirtualService{Name: Name, Routes: []string{Route}}
 	if p.Spec.RoutesOmitted {
@@ -135,7 +137,7 @@ func (p *Plan) istio(c *v1alpha1.CanaryStrategy) {
 	}
 }
 
-// specify writes what parameters say of any Rollout, also against its manifest.
+// applySpec writes the scenario parameters into out, overriding values from the manifest.
 func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	out.Replicas, out.RollbackWindow = int32Of(&spec.Replicas), nil
 	if spec.WindowRevisions > 0 {
@@ -150,14 +152,14 @@ func specify(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 		return
 	}
 	c := out.Strategy.Canary
-	if c.TrafficRouting == nil || spec.DynamicStableScale { // validation refuses it
+	if c.TrafficRouting == nil || spec.DynamicStableScale { // the controller's validation rejects a delay in these cases
 		delay = nil
 	}
 	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = StepsOf(spec.Steps), spec.DynamicStableScale, positive(spec.MinPods)
 	c.ScaleDownDelaySeconds, c.AbortScaleDownDelaySeconds = delay, abort
 }
 
-// StepsOf are those of the model as a Rollout has them; never nil.
+// ToCanarySteps converts model steps to Argo Rollouts API steps. It never returns nil.
 func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 	out := make([]v1alpha1.CanaryStep, len(steps))
 	for i, step := range steps {
@@ -181,7 +183,8 @@ func StepsOf(steps []rollouts.Step) []v1alpha1.CanaryStep {
 	return out
 }
 
-// analysis is that of manifests/upgrade/analysis.yaml, which goes on until the script ends it.
+// scriptedAnalysis references the template in manifests/upgrade/analysis.yaml, which runs until the
+// script ends it.
 func analysis() *v1alpha1.RolloutAnalysis {
 	return &v1alpha1.RolloutAnalysis{Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: Name}}}
 }
@@ -193,7 +196,7 @@ func int32Of(n *int) *int32 {
 	return new(int32(*n))
 }
 
-// positive is a field that 0 leaves unset.
+// nilIfZero converts n to an optional API field, where 0 means unset.
 func positive(n int) *int32 {
 	if n == 0 {
 		return nil

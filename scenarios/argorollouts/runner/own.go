@@ -14,14 +14,14 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// own is somebody's own Rollout at v1, and what it refers to.
+// userObjects returns the user's Rollout at v1 and the objects that it references.
 func (p *Plan) own() (*v1alpha1.Rollout, []k8s.Object) {
 	ro, workload := p.Own.Object(), p.Own.Deployment()
 	if workload == nil {
 		ro.Spec.Template.Labels = versioned(ro.Spec.Template.Labels)
 		return ro, p.surroundings(ro.Spec.Selector)
 	}
-	// That has the template: an empty one is no valid one.
+	// The Deployment holds the pod template. An empty template in the Rollout would be invalid.
 	ro.Spec.TemplateResolvedFromRef, ro.Spec.SelectorResolvedFromRef = true, ro.Spec.Selector == nil
 	workload.Spec.Template.Labels = versioned(workload.Spec.Template.Labels)
 	return ro, append(p.surroundings(cmp.Or(ro.Spec.Selector, workload.Spec.Selector)), workload)
@@ -31,8 +31,8 @@ func versioned(set labels.Set) labels.Set {
 	return labels.Merge(set, labels.Set{driver.VersionLabel: V1})
 }
 
-// surroundings are what somebody's own Rollout refers to: it gets objects of the names
-// that it gives, which lead to the versions as the controller wants them to.
+// routingObjects builds the Services and router objects that the user's Rollout references by name,
+// in the form that the controller expects.
 func (p *Plan) surroundings(pods *metav1.LabelSelector) (out []k8s.Object) {
 	names := p.names()
 	for _, name := range []string{names.active, names.preview, names.stable, names.canary} {
@@ -64,7 +64,7 @@ func istio(kind, name string, spec fields) *unstructured.Unstructured {
 	}}
 }
 
-// http is the route between the versions.
+// httpRoute returns the VirtualService route that splits traffic between stable and canary.
 func (n names) http() fields {
 	stable, canary := fields{"host": n.stable}, fields{"host": n.canary}
 	if n.destinationRule != "" {
@@ -80,7 +80,8 @@ func (n names) http() fields {
 	return out
 }
 
-// ingressTo leads to the stable Service; the controller makes that of the canary.
+// stableIngress returns an Ingress for the stable Service. The controller creates the canary
+// Ingress.
 func (n names) ingressTo() *networkingv1.Ingress {
 	backend := networkingv1.IngressBackend{Service: &networkingv1.IngressServiceBackend{Name: n.stable, Port: networkingv1.ServiceBackendPort{Number: 80}}}
 	path := networkingv1.HTTPIngressPath{Path: "/", PathType: new(networkingv1.PathTypePrefix), Backend: backend}

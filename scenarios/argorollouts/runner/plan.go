@@ -1,7 +1,9 @@
-// Package runner is the stage of all scenarios about a Rollout. A scenario is a list of moves,
-// which the model plays first. The script makes each of them when the controller is where the
-// model says that it comes to rest after the one before; claims, guards, chart and table are
-// read off the model's trace.
+// Package runner predicts and executes all Rollout scenarios.
+//
+// A scenario is a list of moves, which are first simulated on the controller model. The claims,
+// guards, chart and table are derived from the resulting trace. On a cluster, the Executor applies
+// each move once the real controller has reached the state that the model predicts for the previous
+// one.
 package runner
 
 import (
@@ -16,34 +18,36 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// A Plan is what a scenario makes of its parameters on a release.
+// RolloutPlan is a scenario simulated with specific parameters on one Argo Rollouts release. It is
+// the source of both the prediction and the moves to apply to a cluster.
 type Plan struct {
 	rollouts.Play
-	// Versions are those that the moves deploy, in the order of their first deployment.
+	// Versions lists the workload versions in the order of their first deployment.
 	Versions []string
-	// Quiet is how long nothing may change at the end.
+	// Quiet is how long nothing may change after the last move.
 	Quiet time.Duration
-	// Ramp is the time from one pod that becomes ready to the next, in a play that is
-	// rollouts.Ramped; 0 in others.
+	// Ramp is the interval between pods becoming ready in a simulation made with rollouts.Ramped.
+	// It is 0 otherwise.
 	Ramp time.Duration
-	// Ask adds claims, and whatever else they need, to the answer key; nil: those of Traced.
+	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
+	// prediction uses TraceClaims.
 	Ask func(*judge.Prediction)
-	// Guards are those that nobody has to ask for.
+	// Guards lists the guards that are evaluated by default.
 	Guards Guards
 	Notes  []string
-	// InVain is how many moves of a script find nothing to act on.
+	// NoOpMoves counts the script's moves that have nothing to act on.
 	InVain int
-	// Refused is why the course that the parameters take is none to run.
+	// ValidationErr is set if the simulation shows that the parameters cannot be run.
 	Refused error
 
-	// App is the program in the pods, where those are real.
+	// App configures the application on clusters with real pods.
 	App driver.App
-	// Own is somebody's own Rollout in the place of the drill's.
+	// UserRollout, if set, replaces the built-in Rollout.
 	Own *rolloutspec.Subject
-	// Hashes are those of the versions' templates where the Rollout was found on a cluster, so
-	// that no label of ours tells them apart.
+	// Hashes maps each version to its pod template hash. It is set for a Rollout that already
+	// existed on a cluster, whose pods have no Reckon version label.
 	Hashes map[string]string
-	// OnlyRoute is the name of the VirtualService's route where the Rollout names none.
+	// OnlyRoute is the name of the VirtualService's route if the Rollout lists no routes.
 	OnlyRoute string
 
 	named *names
@@ -56,7 +60,7 @@ const (
 	V3 = rollouts.V3
 )
 
-// Steps of the script beside the legs.
+// Names of the script steps that run in addition to the simulated phases.
 const (
 	StepSetUp = "set-up"
 	StepRest  = "come to rest"
@@ -74,7 +78,7 @@ func NewPlan(play rollouts.Play, quiet scenario.Duration) *Plan {
 	return p
 }
 
-// all are the stops of set-up and drill.
+// allStops yields the simulated state after each move of the set-up and of the drill.
 func (p *Plan) all(yield func(*rollouts.Stop) bool) {
 	for _, stops := range [][]rollouts.Stop{p.SetUp, p.Stops} {
 		for i := range stops {
@@ -85,7 +89,7 @@ func (p *Plan) all(yield func(*rollouts.Stop) bool) {
 	}
 }
 
-// Drilled is the part of the run that claims speak of.
+// DrillWindow returns the part of the run that claims cover: everything after the set-up.
 func (p *Plan) Drilled() series.Window {
 	if len(p.Stops) == 0 {
 		return During(StepQuiet)
@@ -93,22 +97,23 @@ func (p *Plan) Drilled() series.Window {
 	return series.Window{From: p.Stops[0].Title, To: StepQuiet}
 }
 
-// During is the time of one step.
+// StepWindow returns the time window of a single script step.
 func During(step string) series.Window { return series.Window{From: step, To: step} }
 
-// number of a version, as series have it: 1 for v1; 0 for none and for one that the plan
-// does not know.
+// versionNumber returns the number that represents version in a series: 1 for v1, and 0 for an
+// empty or unknown version.
 func (p *Plan) number(version string) int { return slices.Index(p.Versions, version) + 1 }
 
 func (p *Plan) blueGreen() bool { return p.Spec.BlueGreen != nil }
 
-// Basic says that it is a canary without traffic routing: its pods are the weights.
+// IsBasicCanary reports whether the Rollout is a canary without traffic routing, where pod counts
+// decide the traffic split.
 func (p *Plan) Basic() bool { return !p.blueGreen() && p.Spec.Routing == rollouts.RoutingNone }
 
-// BySubsets says whether traffic is routed by the subsets of a DestinationRule.
+// RoutesBySubsets reports whether traffic is routed by the subsets of a DestinationRule.
 func (p *Plan) BySubsets() bool { return p.Spec.Routing == rollouts.RoutingSubsets }
 
-// targets are the versions that the canary's and the stable Service or subset lead to.
+// targets returns the versions that the canary and stable Services, or subsets, select in row r.
 func (p *Plan) targets(r *rollouts.Row) rollouts.Subsets {
 	if p.BySubsets() {
 		return r.Subsets
@@ -116,16 +121,16 @@ func (p *Plan) targets(r *rollouts.Row) rollouts.Subsets {
 	return rollouts.Subsets{Canary: r.CanaryService, Stable: r.StableService}
 }
 
-// header says whether a step makes or removes a managed route.
+// usesHeaderRoute reports whether any step creates or removes a managed header route.
 func (p *Plan) header() bool {
 	return slices.ContainsFunc(p.Spec.Steps, func(s rollouts.Step) bool { return s.Header != "" })
 }
 
-// Expected is how long the script takes: each move some passes and a while in which the
-// Rollout is at rest, and the times that have to pass.
+// EstimateDuration returns how long the script should take: the waits that it contains, plus time
+// for the controller to reconcile and settle after each move.
 func (p *Plan) Expected() time.Duration {
 	const beginAndEnd, pod, move = 6 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond
-	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 come together
+	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 become ready together
 	for stop := range p.all {
 		d += p.lasts(stop.Move)
 		if stop.Title != title {
@@ -137,7 +142,7 @@ func (p *Plan) Expected() time.Duration {
 	return d
 }
 
-// lasts is how long a move takes by itself.
+// moveDuration returns how long mv takes, excluding the controller's reaction.
 func (p *Plan) lasts(mv rollouts.Move) time.Duration {
 	switch mv.Act {
 	case rollouts.ActElapse:
@@ -148,8 +153,8 @@ func (p *Plan) lasts(mv rollouts.Move) time.Duration {
 	return 0
 }
 
-// Rests refuses a plan whose set-up does not end with a promotion, or that leaves the
-// controller no rest.
+// CheckSettles returns an error if the simulated controller never reaches a steady state after some
+// move, or if the set-up does not end fully promoted.
 func (p *Plan) Rests(version string) error {
 	for stop := range p.all {
 		if stop.Row.Pass < 0 {
@@ -162,7 +167,8 @@ func (p *Plan) Rests(version string) error {
 	return nil
 }
 
-// CheckMinPods refuses a floor with which a release never brings the Rollout up.
+// CheckMinPods rejects a minPodsPerReplicaSet with which the release never marks the Rollout
+// healthy.
 func (on Setting) CheckMinPods(minPods, replicas int) error {
 	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
 		return scenario.Refuse("minPodsPerReplicaSet", "%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)", minPods, replicas, on.Version)
@@ -170,7 +176,7 @@ func (on Setting) CheckMinPods(minPods, replicas int) error {
 	return nil
 }
 
-// Set is a parameter as a spec has it, nil where it is -1.
+// NilIfNegative converts a parameter to an optional spec field, where -1 means unset.
 func Set(n int) *int {
 	if n < 0 {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// names are those of the objects that a Rollout's traffic goes by.
+// objectNames holds the names of the Rollout and of the objects that route its traffic.
 type names struct {
 	rollout                    string
 	active, preview            string
@@ -17,11 +17,11 @@ type names struct {
 	route                      string
 	destinationRule            string
 	canarySubset, stableSubset string
-	// ingress is there where no VirtualService has the weight.
+	// ingress is set if the Rollout routes through NGINX instead of a VirtualService.
 	ingress string
 }
 
-// names are those in manifests/, or those of somebody's own Rollout.
+// names returns the object names from manifests/ or from the user's Rollout.
 func (p *Plan) names() names {
 	if p.named == nil {
 		p.named = new(p.name())
@@ -40,7 +40,7 @@ func (p *Plan) name() names {
 	}
 	c := strategy.Canary
 	out.canary, out.stable = c.CanaryService, c.StableService
-	if c.PingPong != nil { // at first
+	if c.PingPong != nil { // the initial roles
 		out.canary, out.stable = c.PingPong.PingService, c.PingPong.PongService
 	}
 	if c.TrafficRouting == nil {
@@ -65,9 +65,9 @@ func (p *Plan) name() names {
 	return out
 }
 
-// Route reads where the traffic leads off the objects that it goes by. Each gives all
-// objects of a resource, and version the name of a hash's version. Of a router that is not among
-// them the Rollout's status tells.
+// ReadRouting fills the routing fields of w from the Services, VirtualServices and
+// DestinationRules. each yields all objects of a resource, and version maps a pod template hash to
+// a version name. For other routers it uses the weights in the Rollout's status.
 func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*series.View)), version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
 	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
@@ -98,8 +98,8 @@ func (p *Plan) Route(w *rollouts.World, each func(resource string, yield func(*s
 	})
 }
 
-// RouteOf is the name of the VirtualService's route where the Rollout names none. Routes
-// that the controller makes itself come before it.
+// DefaultRouteName returns the name of the VirtualService's route if the Rollout lists no routes,
+// and "" otherwise. It takes the last route, because the controller inserts managed routes first.
 func (p *Plan) RouteOf(each func(resource string, yield func(*series.View))) string {
 	names, out := p.names(), ""
 	if names.virtualService == "" || names.route != "" {

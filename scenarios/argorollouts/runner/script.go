@@ -15,64 +15,70 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Times of waiting. Limits bound a run that goes wrong; none of them is a claim.
+// Timeouts and idle periods. The timeouts only bound a run that goes wrong, and no claim depends on
+// them.
 const (
-	// moveLimit covers the controller's retry limiter, 1 ms to 10 s
-	// (utils/queue/queue.go, v1.8.2), twice.
+	// moveLimit allows twice for the controller's retry backoff of 1 ms to 10 s
+	// (utils/queue/queue.go, v1.8.2).
 	moveLimit  = 25 * time.Second
 	setUpLimit = 60 * time.Second
-	// astray is how long a state is waited for after one in the same step did not come.
+	// divergedLimit replaces moveLimit once an earlier state in the same step was not reached.
 	astray = 3 * time.Second
-	// atRest is how long a Rollout that rests has not changed: a write of ours beside one of the
-	// controller's can be lost on it, see stage.Stage.Still.
+	// idlePeriod is how long the Rollout must be unchanged before the next move. The controller can
+	// miss a write that races with one of its own; see driver.Stage.Still.
 	atRest    = 500 * time.Millisecond
 	restLimit = 15 * time.Second
-	// betweenPods is the same between pods that become ready one by one, which we do not write.
+	// idleBetweenPods is the idle period between two pods becoming ready. It can be shorter because
+	// that move does not write the Rollout.
 	betweenPods = 200 * time.Millisecond
-	// settled is the same where nothing is to follow, so that it has time to.
+	// settlePeriod is the idle period when no reaction is predicted. It gives an unexpected
+	// reaction time to appear.
 	settled = 1500 * time.Millisecond
-	// reaction is the same for the first pod of a rollback where passes fail: no status shows then
-	// that the controller has seen it, and whether it gets traffic is the question.
+	// firstPodReactionTime is the idle period after the first pod of a rollback while reconciles
+	// fail. The status then does not show that the controller has seen the pod, and the drill must
+	// find out whether the pod gets traffic.
 	reaction = 5 * time.Second
-	// lookEvery is how often what the recorder has is held against what is awaited.
+	// pollInterval is how often the recorded state is compared with the expected state.
 	lookEvery = 50 * time.Millisecond
 )
 
-// A Script is a plan under way.
+// Executor applies the moves of a RolloutPlan to a cluster.
 type Script struct {
 	*Plan
 	Stage *driver.Stage
-	// Instead makes moves in the place of Send, if it is set.
+	// SendOverride, if set, is called instead of Send.
 	Instead func(context.Context, rollouts.Stop) error
 
-	// running is the version of the controller.
+	// controllerVersion is the release of the running controller.
 	running string
-	// created is whether there is a Rollout.
+	// created reports whether the Rollout has been created.
 	created bool
-	// before is where the controller rests by the model before a move, made when the last one was.
+	// previousRow is the predicted state after the last move, and lastMoveAt is when that move was
+	// applied.
 	before rollouts.Row
 	made   time.Time
-	// owed is what moves take that were not waited for.
+	// pendingDelay is the duration of earlier moves that were not waited for. It extends the next
+	// timeout.
 	owed time.Duration
 }
 
-// NewScript is that of a Drill on a stage.
+// NewExecutor plans params, which must be a DrillParams, and returns an executor for the plan.
 func NewScript(params any, st *driver.Stage) *Script {
 	return &Script{Plan: planOf(scenario.Input{Params: params, On: st.On, Versions: st.Versions}), Stage: st, running: st.Versions[scenario.ArgoRollouts]}
 }
 
-// A Step is one of a script.
+// ScriptStep is a named action that appears as a step in the recording.
 type Step struct {
 	Name string
 	Do   func(context.Context) error
 }
 
-// Run makes the moves of set-up and drill, with some steps between the two, and holds still.
+// Run executes the set-up, the given extra steps, the drill's moves and the final quiet period.
 func (s *Script) Run(ctx context.Context, steps ...Step) error {
 	for _, leg := range s.Legs() {
 		steps = append(steps, Step{leg.Title, func(ctx context.Context) error { return s.Make(ctx, leg) }})
 	}
-	if s.Ramp == 0 { // else the phase has shown that the controller is through
+	if s.Ramp == 0 { // otherwise status.phase has already shown that the controller is done
 		steps = append(steps, Step{StepRest, s.rest})
 	}
 	err := s.Prepare(ctx)
@@ -84,7 +90,8 @@ func (s *Script) Run(ctx context.Context, steps ...Step) error {
 	return err
 }
 
-// Prepare makes the moves before the drill. What is not reached there leaves nothing to judge.
+// RunSetUp applies the set-up moves. It fails if any state is not reached, because the run could
+// not be judged.
 func (s *Script) Prepare(ctx context.Context) error {
 	for _, stops := range rollouts.ByTitle(s.SetUp) {
 		err := s.Stage.Step(ctx, stops[0].Title, func(ctx context.Context) error {
@@ -102,8 +109,8 @@ func (s *Script) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// Make makes the moves of a leg. One whose state does not come is told of, and the others are
-// made all the same: the claims say what came instead.
+// RunPhase applies the moves of one phase. If an expected state is not reached, it still applies
+// the remaining moves and returns the first error. The claims then report what happened instead.
 func (s *Script) Make(ctx context.Context, leg rollouts.Leg) (first error) {
 	for i, limit := 0, moveLimit; i < len(leg.Stops); i++ {
 		err := s.make(ctx, &leg.Stops[i], s.Stops, limit)
@@ -118,7 +125,8 @@ func (s *Script) Make(ctx context.Context, leg rollouts.Leg) (first error) {
 	return first
 }
 
-// make makes the move of one of some stops, and waits until the controller rests there.
+// runMove applies the move of stop, which must be an element of ahead, and waits until the
+// controller is idle in the predicted state.
 func (s *Script) make(ctx context.Context, stop *rollouts.Stop, ahead []rollouts.Stop, limit time.Duration) error {
 	for &ahead[0] != stop {
 		ahead = ahead[1:]
@@ -134,7 +142,7 @@ func (s *Script) make(ctx context.Context, stop *rollouts.Stop, ahead []rollouts
 	switch {
 	case mv.Until != nil && stop.Row.Weight >= *mv.Until:
 		return s.Weighs(ctx, limit+s.owed, func(weight int) bool { return weight >= *mv.Until })
-	case s.Stage.Readiness == nil && stop.Row.Serving() < stop.Row.Pods(): // real pods wait for nobody
+	case s.Stage.Readiness == nil && stop.Row.Serving() < stop.Row.Pods(): // the script cannot hold real pods unready
 		return s.await(ctx, limit, func(now state) differences { return now.wants(&stop.Row) })
 	case mv.Act == rollouts.ActElapse && idle:
 		return s.Stage.Pass(ctx, s.lasts(mv))
@@ -150,14 +158,14 @@ func (s *Script) make(ctx context.Context, stop *rollouts.Stop, ahead []rollouts
 		still = reaction
 	case within && ahead[1].Move.Act == rollouts.ActReady:
 		still = betweenPods
-	case s.Ramp > 0 && (idle || stop.Restless): // claims are about this very step
+	case s.Ramp > 0 && (idle || stop.Restless): // some claims cover exactly this step
 		still = settled
 	}
 	return s.Stage.Still(ctx, Rollouts, still, restLimit)
 }
 
-// reach waits for the first of some stops, or for one that time alone makes of it: a state may
-// be over before it is seen.
+// waitForStop waits for the state of ahead[0] or for a later state that follows from time passing
+// alone, because a short-lived state can end before it is observed.
 func (s *Script) reach(ctx context.Context, ahead []rollouts.Stop, limit time.Duration) error {
 	n := 1
 	for ; n < len(ahead) && ahead[n].Move.Act == rollouts.ActElapse; n++ {
@@ -175,16 +183,16 @@ func (s *Script) reach(ctx context.Context, ahead []rollouts.Stop, limit time.Du
 	})
 }
 
-// sameState says whether two stops differ by their time only.
+// sameState reports whether two rows are equal apart from their time.
 func sameState(a, b rollouts.Row) bool {
 	a.At, b.At = 0, 0
 	return reflect.DeepEqual(a, b)
 }
 
-// await waits until nothing of what was recorded last differs. After the limit it returns
-// stage.ErrNotReached with what does.
+// waitForState polls the recorded state until differs finds no difference. After limit it returns
+// driver.ErrNotReached with the remaining differences.
 func (s *Script) await(ctx context.Context, limit time.Duration, differs func(state) differences) error {
-	if err := s.Stage.Recorder.Sync(ctx, Rollouts); err != nil { // else the move itself may not show yet
+	if err := s.Stage.Recorder.Sync(ctx, Rollouts); err != nil { // otherwise the move itself may not be recorded yet
 		return err
 	}
 	for begin := s.Stage.Clock.Now(); ; {
@@ -201,7 +209,8 @@ func (s *Script) await(ctx context.Context, limit time.Duration, differs func(st
 	}
 }
 
-// Weighs waits until a weight is seen, and for nothing that comes after it.
+// WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
+// the rest of the reconcile.
 func (s *Script) Weighs(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
 	return s.Stage.Until(ctx, "the weight", VirtualServices, limit, func(v *series.View) bool {
 		weight, ok := s.WeightIn(Name)(v)
@@ -209,7 +218,7 @@ func (s *Script) Weighs(ctx context.Context, limit time.Duration, is func(weight
 	})
 }
 
-// rest waits until nothing that the controller writes has changed for a while.
+// waitUntilIdle waits until the objects that the controller writes are unchanged for settlePeriod.
 func (s *Script) rest(ctx context.Context) error {
 	for _, resource := range []string{Rollouts, ReplicaSets, Services} {
 		if resource == Services && s.Restless() {

@@ -28,7 +28,8 @@ const (
 	DestinationRules = "destinationrules.networking.istio.io"
 )
 
-// Series names; definitions says what they are. Versions are numbers: 1 is v1, 0 none.
+// Series names. RolloutPlan.definitions describes each one. Series encode a version as a number: 1
+// is v1, and 0 is no version.
 const (
 	Wanted     = "wanted"
 	Total      = "total"
@@ -58,15 +59,16 @@ const (
 	Alive      = "alive"
 )
 
-// Size and Available name the series of one version's ReplicaSet.
+// SizeSeries and AvailableSeries return the series names for the desired and available pods of a
+// version's ReplicaSet.
 func Size(version string) string      { return "size." + version }
 func Available(version string) string { return "available." + version }
 
-// serving names the available pods of a version as long as they last: the status of a
-// ReplicaSet tells of their end a pass later.
+// servingSeries returns the series name for a version's available pods that have not been deleted.
+// The ReplicaSet status shows a deletion only one reconcile later.
 func serving(version string) string { return "serving." + version }
 
-// modelled is what a row of the model says of a series.
+// modelValue returns a function that reads the named series' value from a row of the trace.
 func (p *Plan) modelled(of string) func(rollouts.Row) int {
 	kind, version, _ := strings.Cut(of, ".")
 	value := inRows[kind]
@@ -91,13 +93,13 @@ var inRows = map[string]func(p *Plan, r rollouts.Row, version string) int{
 	StableTo:    func(p *Plan, r rollouts.Row, _ string) int { return p.number(p.targets(&r).Stable) },
 }
 
-// hashLabel is what the controller tells the pods of two versions apart by.
+// hashLabel is the pod template hash label, which the controller uses to distinguish versions.
 const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
 
-// Wrote matches the lines in which the controller says what it wrote.
+// WriteLogPattern matches the log lines in which the controller reports a write.
 const Wrote = `"msg":"((?:Patched: |Patched conditions|Switched selector|Scaled (?:up|down) ReplicaSet|Set '|Removed '|Created ReplicaSet|Updating replica set)[^"{]*)`
 
-// definitions are the series of every plan.
+// definitions returns the series that every plan uses.
 func (p *Plan) definitions() []series.Definition {
 	defs := []series.Definition{
 		OfRollout(Wanted, "spec.replicas", func(v *series.View) (series.Value, bool) { return count(v.Spec.Replicas), v.Spec.Replicas != nil }),
@@ -133,7 +135,7 @@ func (p *Plan) definitions() []series.Definition {
 		p.routed())
 }
 
-// routed are the series of where the traffic goes.
+// routingSeries defines the series for the canary weight and for the versions that receive traffic.
 func (p *Plan) routed() []series.Definition {
 	names := p.names()
 	to := func(name, role, service, subset string) []series.Definition {
@@ -165,7 +167,8 @@ func (p *Plan) routed() []series.Definition {
 	return slices.Concat(defs, to(CanaryTo, "canary", names.canary, names.canarySubset), to(StableTo, "stable", names.stable, names.stableSubset))
 }
 
-// byRole are the series of the canary's and the stable Service, where ping and pong take turns.
+// pingPongSeries derives the canary and stable series from the ping and pong Services, which swap
+// roles.
 func byRole() []series.Definition {
 	const turned = "ping-is-stable"
 	pick := func(in []float64) float64 { return in[1+int(in[0])] }
@@ -177,14 +180,14 @@ func byRole() []series.Definition {
 	}
 }
 
-// StatusWeight is the canary weight that the controller has noted.
+// DefineStatusWeight defines a series for the canary weight in the Rollout's status.
 func StatusWeight(name string) series.Definition {
 	out := OfRollout(name, "canary weight in the Rollout's status", func(v *series.View) (series.Value, bool) { return count(&v.Status.Canary.Weights.Canary.Weight), true })
 	out.Unit = "%"
 	return out
 }
 
-// WeightIn reads the canary weight off the VirtualService of a name.
+// WeightReader returns a function that reads the canary weight from the named VirtualService.
 func (p *Plan) WeightIn(name string) func(*series.View) (series.Value, bool) {
 	names := p.names()
 	return func(v *series.View) (series.Value, bool) {
@@ -200,7 +203,8 @@ func (p *Plan) WeightIn(name string) func(*series.View) (series.Value, bool) {
 	}
 }
 
-// versionOf are the series of a hash in an object, and of the version that has it.
+// defineVersionSeries defines two series: a pod template hash read from an object, and the number
+// of the version with that hash.
 func (p *Plan) versionOf(name, doc, resource string, hash func(*series.View) (string, bool)) []series.Definition {
 	inputs := []string{"hash-" + name}
 	for _, v := range p.Versions {
@@ -215,7 +219,8 @@ func (p *Plan) versionOf(name, doc, resource string, hash func(*series.View) (st
 	}
 }
 
-// ofSets is read off the ReplicaSet of a version, 0 while there is none; or off those of all.
+// defineReplicaSetSeries defines a series read from the ReplicaSet of version, or summed over all
+// ReplicaSets if version is empty. It is 0 while no ReplicaSet exists.
 func (p *Plan) ofSets(name, doc, version string, value func(*series.View) series.Value) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Doc: doc, Sum: &series.SumOfObjects{Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
 		is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
@@ -226,8 +231,8 @@ func (p *Plan) ofSets(name, doc, version string, value func(*series.View) series
 	}}}
 }
 
-// podsOf counts the pods of a version that are not being deleted. Where none was recorded, as in
-// an import of ReplicaSets alone, they are more than any status says.
+// definePodSeries defines a series that counts a version's pods that are not being deleted. If pods
+// were not recorded, as in an import of ReplicaSets only, its value exceeds any ReplicaSet status.
 func (p *Plan) podsOf(name, version string) series.Definition {
 	label, is := driver.VersionLabel, version
 	if p.Hashes != nil {
@@ -239,35 +244,35 @@ func (p *Plan) podsOf(name, version string) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Doc: "pods of " + version, Sum: &series.SumOfObjects{Resource: Pods, Value: lasts, Unseen: new(float64(math.MaxInt32))}}
 }
 
-// OfRollout is a series of the Rollout.
+// DefineRolloutSeries defines a series read from the Rollout object.
 func OfRollout(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Rollouts, Value: value}}
 }
 
-// OfLog is a series of the controller's log lines that match the expression.
+// DefineLogSeries defines a series of the controller's log lines that match expression.
 func OfLog(name, doc, expression string) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Log: &series.FromLog{Component: argorollouts.Name, Match: regexp.MustCompile(expression)}}
 }
 
-// Derived is a series that is computed from others.
+// DefineDerivedSeries defines a series computed from other series.
 func Derived(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
 	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
 }
 
-// running says whether an AnalysisRun is.
+// isAnalysisRunning reports whether an AnalysisRun is in phase Running.
 func running(v *series.View) bool { return v.Status.Phase == string(v1alpha1.AnalysisPhaseRunning) }
 
-// pingIsStable says of a Rollout that its Services have the roles that they had not at first.
+// pingIsStable reports whether a Rollout's ping and pong Services have swapped their initial roles.
 func pingIsStable(v *series.View) bool {
 	return v.Status.Canary.StablePingPong == string(v1alpha1.PPPing)
 }
 
-// hasHeader says whether a VirtualService has the managed route.
+// hasHeader reports whether a VirtualService has the managed header route.
 func hasHeader(v *series.View) bool {
 	return slices.ContainsFunc(v.Spec.HTTP, func(r series.HTTPRoute) bool { return r.Name == HeaderRoute })
 }
 
-// selected is the hash in the selector of a Service, empty if there is none.
+// selectorHash returns the pod template hash in a Service's selector, or "" if there is none.
 func selected(v *series.View) string {
 	var selector map[string]string
 	if json.Unmarshal(v.Spec.Selector, &selector) != nil {
@@ -276,7 +281,8 @@ func selected(v *series.View) string {
 	return selector[hashLabel]
 }
 
-// inSubset is the hash in a subset of a DestinationRule, and whether that has the subset.
+// subsetHash returns the pod template hash in a DestinationRule subset, and whether the subset
+// exists.
 func inSubset(v *series.View, subset string) (string, bool) {
 	for _, s := range v.Spec.Subsets {
 		if s.Name == subset {
@@ -286,7 +292,8 @@ func inSubset(v *series.View, subset string) (string, bool) {
 	return "", false
 }
 
-// Progressing is the reason of a Rollout's condition of that name, empty without one.
+// ProgressingReason returns the reason of a Rollout's Progressing condition, or "" if there is
+// none.
 func Progressing(v *series.View) string {
 	for _, c := range v.Status.Conditions {
 		if c.Type == "Progressing" {
@@ -296,7 +303,8 @@ func Progressing(v *series.View) string {
 	return ""
 }
 
-// digest makes a number of a hash, as series are computed from numbers; 0 of none.
+// hashValue converts a pod template hash to a number, because derived series need numeric inputs.
+// An empty hash becomes 0.
 func digest(hash string) series.Value {
 	if hash == "" {
 		return series.Number(0)
@@ -306,10 +314,10 @@ func digest(hash string) series.Value {
 	return series.Number(float64(h.Sum32()))
 }
 
-// count is a field as a value, 0 where it is not set.
+// intValue converts an optional field to a series value. Nil becomes 0.
 func count(n *int) series.Value { return series.Number(float64(ptr.Deref(n, 0))) }
 
-// Truth is 1 or 0.
+// BoolValue converts b to the series value 1 or 0.
 func Truth(b bool) series.Value { return series.Number(float64(one(b))) }
 
 func one(b bool) int {

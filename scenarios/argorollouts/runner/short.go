@@ -8,16 +8,18 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Series of a Rollout's status alone.
+// Names of the series that are read from the Rollout's status only.
 const (
-	Noted = "noted-weight" // the canary weight as the controller notes it
-	Lacks = "canary-lacks" // 1 while the canary has some of its pods and not all
+	Noted = "noted-weight" // the canary weight in the status
+	Lacks = "canary-lacks" // 1 while some but not all canary pods are available
 )
 
-// Short claims the greatest weight of a version that comes while it lacks pods. It is read
-// off the Rollout's status: a pass decides over the weight and counts pods by one look at
-// the cluster, so no pod that became ready between two looks can make it wrong. Where the
-// controller never saw such a state, nothing is told.
+// StatusExposureClaims claims, for each phase, the highest weight of a new version while only some
+// of its pods are available. It also returns the series that the claims need.
+//
+// Both values come from the Rollout's status. A reconcile computes the weight and the pod count
+// from one view of the cluster, so a pod that becomes ready in between cannot skew the result. A
+// claim is undecided if the controller never observed such a state.
 func (p *Plan) Short() ([]judge.Claim, []series.Definition) {
 	if p.blueGreen() || p.Basic() || p.Spec.DynamicStableScale {
 		return nil, nil

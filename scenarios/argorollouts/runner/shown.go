@@ -22,7 +22,7 @@ func (p *Plan) chart(limits map[string]float64) judge.Chart {
 		panel("version that is selected", "", p.predicted(Active, "active"), judge.Line{Series: Preview, Label: "preview"})
 	case !p.Basic():
 		panel("canary weight", "%", p.predicted(Weight, "VirtualService"))
-		if p.Ramp == 0 { // else no claim is about it
+		if p.Ramp == 0 { // otherwise no claim covers these series
 			panel("version that traffic leads to", "", judge.Line{Series: CanaryTo, Label: "canary"}, judge.Line{Series: StableTo, Label: "stable"})
 		}
 	}
@@ -41,8 +41,9 @@ func (p *Plan) predicted(of, label string) judge.Line {
 	return out
 }
 
-// table is the trace as people read it: one row for each move, and for each pass that changed more
-// than that one of a version's missing pods became available.
+// table formats the trace for display. It has one row for each move and for each reconcile that
+// changed something. It omits rows in which only one more of a version's missing pods became
+// available.
 func (p *Plan) table() judge.Table {
 	head, _ := p.routes(&p.Start)
 	t := judge.Table{
@@ -73,7 +74,7 @@ func (p *Plan) table() judge.Table {
 	return t
 }
 
-// routes are the columns that say where the traffic goes, and their cells in a row.
+// routingColumns returns the headers of the traffic routing columns and their values for row r.
 func (p *Plan) routes(r *rollouts.Row) (head, cells []string) {
 	switch {
 	case p.blueGreen():
@@ -85,7 +86,7 @@ func (p *Plan) routes(r *rollouts.Row) (head, cells []string) {
 	return []string{"weight", "to", "rest to", "step"}, []string{strconv.Itoa(r.Weight), to.Canary, to.Stable, strconv.Itoa(r.Index)}
 }
 
-// decidedBy is the source of what a pass did, and of what it did not.
+// decidedBy returns the upstream source locations that explain what a reconcile did or withheld.
 func decidedBy(r *rollouts.Row, moved bool) string {
 	var by []string
 	if s := r.Basis.String(); s != "" && (moved || !withheld(r)) {

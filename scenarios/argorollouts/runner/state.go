@@ -13,21 +13,21 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// A state is what the objects of the drill say, as far as a stop of the model does too.
+// observedState holds the parts of the cluster state that can be compared with the model.
 type state struct {
 	rollout  series.View
 	sets     map[string]series.View // by version
 	versions map[string]string      // by hash
 	routes   rollouts.World
-	analyses int // that run
+	analyses int // number of running AnalysisRuns
 }
 
-// now is the state as it was recorded last.
+// observe returns the most recently recorded state.
 func (s *Script) now() state {
 	out := state{sets: map[string]series.View{}, versions: map[string]string{}}
 	s.Each(Rollouts, func(v *series.View) { out.rollout = *v })
 	s.Each(ReplicaSets, func(v *series.View) {
-		if hash := v.Metadata.Labels[hashLabel]; hash != "" { // else that of a Deployment which the Rollout refers to
+		if hash := v.Metadata.Labels[hashLabel]; hash != "" { // without the label it belongs to the Deployment in workloadRef
 			out.versions[hash] = v.Spec.Template.Metadata.Labels[driver.VersionLabel]
 			out.sets[out.versions[hash]] = *v
 		}
@@ -41,7 +41,8 @@ func (s *Script) now() state {
 	return out
 }
 
-// Each gives every object of a resource in the run's namespace, as it was recorded last.
+// ForEachObject yields the latest recorded state of every object of resource in the run's
+// namespace.
 func (s *Script) Each(resource string, yield func(*series.View)) {
 	for _, o := range s.Stage.Recorder.Objects(resource, s.Stage.Namespace) {
 		var v series.View
@@ -51,7 +52,7 @@ func (s *Script) Each(resource string, yield func(*series.View)) {
 	}
 }
 
-// differences are what is not yet as it is awaited, each in a few words.
+// differences lists short descriptions of how the observed state differs from the expected one.
 type differences []string
 
 func (d *differences) note(what string, got, want any) {
@@ -60,14 +61,14 @@ func (d *differences) note(what string, got, want any) {
 	}
 }
 
-// wants is differs of the version that is wanted alone.
+// diffCurrent compares only the Rollout's current version.
 func (st state) wants(want *rollouts.Row) (d differences) {
 	d.note("current", st.versions[st.rollout.Status.CurrentPodHash], want.Current)
 	return d
 }
 
-// differs says in what the state is not yet that of a stop. While no controller runs only pods
-// are waited for.
+// diff compares the observed state with the prediction for stop. While no controller runs, it
+// compares only the ReplicaSets.
 func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	want, status := &stop.Row, &st.rollout.Status
 	for _, version := range p.Versions {
@@ -80,7 +81,7 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 		return d
 	}
 	d = append(d, st.wants(want)...)
-	if want.Err == "" { // else the status is not written
+	if want.Err == "" { // a failed reconcile does not write the status
 		d.note("generation", strings.Trim(string(status.ObservedGeneration), `"`), fmt.Sprint(st.rollout.Metadata.Generation))
 	}
 	d.note("replicas", ptr.Deref(st.rollout.Spec.Replicas, 0), want.Replicas)
@@ -93,8 +94,8 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	if p.Ramp > 0 {
 		d.note("phase", status.Phase, want.Phase)
 	}
-	// A controller that writes nothing may not have looked yet: passes that failed over subsets
-	// are tried again up to 10 s later.
+	// An unchanged status does not prove that the controller has reconciled: reconciles that fail
+	// on subsets are retried up to 10 s later.
 	if (p.Ramp > 0 || p.BySubsets()) && want.Err == "" {
 		d.note("available by the status", status.AvailableReplicas, want.Serving())
 	}
@@ -107,7 +108,7 @@ func (st state) differs(p *Plan, stop *rollouts.Stop) (d differences) {
 	return d
 }
 
-// routed notes where the traffic does not go as at a stop.
+// compareRouting records how the traffic routing differs from the prediction for stop.
 func (d *differences) routed(got *rollouts.World, stop *rollouts.Stop) {
 	want := &stop.Row
 	d.note("active", got.ActiveService.Selector, want.Active)

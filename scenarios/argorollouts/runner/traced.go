@@ -11,7 +11,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Traced claims all that the trace has: where the traffic goes, sizes, status and the end.
+// TraceClaims returns the default claims, which cover the whole trace: routing, ReplicaSet sizes,
+// status and the final state.
 func (p *Plan) Traced() []judge.Claim {
 	out := p.routing()
 	for _, v := range p.Versions {
@@ -35,7 +36,8 @@ func (p *Plan) Traced() []judge.Claim {
 	return slices.Concat(out, p.legwise(), p.ending())
 }
 
-// legwise claims of each leg whether an analysis outlasts it, and what a restart takes away.
+// analysisAndRestartClaims claims, for each phase, whether an analysis is still running at its end
+// and how many pods a restart evicts.
 func (p *Plan) legwise() (out []judge.Claim) {
 	if !slices.ContainsFunc(p.Stops, func(s rollouts.Stop) bool { return s.Row.Analysing || s.Move.Act == rollouts.ActRestart }) {
 		return nil
@@ -60,7 +62,7 @@ func (p *Plan) legwise() (out []judge.Claim) {
 	return out
 }
 
-// routing claims where the traffic goes.
+// routingClaims returns the claims about weights and about which versions receive traffic.
 func (p *Plan) routing() []judge.Claim {
 	switch {
 	case p.blueGreen():
@@ -96,7 +98,8 @@ func (p *Plan) routing() []judge.Claim {
 	return out
 }
 
-// toNobody claims how much of the traffic leads to nobody, at worst.
+// noReadyPodClaim claims the highest percentage of traffic that is routed to a version without an
+// available pod.
 func (p *Plan) toNobody(rules ...rollouts.Rule) judge.Claim {
 	check := judge.Bound{Of: Nobody, Extreme: judge.Greatest, Unit: "%", Window: p.Drilled()}
 	p.states(func(l *load, sure bool) {
@@ -108,8 +111,8 @@ func (p *Plan) toNobody(rules ...rollouts.Rule) judge.Claim {
 	return p.Claim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod", check, rules...)
 }
 
-// canaryTo claims where the canary's Service or subset leads, and of legs in which that
-// changes all the time that it does.
+// canaryTargetClaims claims which versions the canary Service or subset selects. For phases in
+// which the selector flaps, it claims the flapping instead.
 func (p *Plan) canaryTo(what string, rule rollouts.Rule) (out []judge.Claim) {
 	legs, after, n := p.Legs(), 0, 0
 	for i, leg := range legs {
@@ -137,7 +140,7 @@ func (p *Plan) canaryTo(what string, rule rollouts.Rule) (out []judge.Claim) {
 	return out
 }
 
-// nth is the id of one of several claims of a kind, from 1.
+// numberedID returns id for n == 1, and id with the suffix "-n" otherwise.
 func nth(id string, n int) string {
 	if n == 1 {
 		return id
@@ -145,8 +148,8 @@ func nth(id string, n int) string {
 	return fmt.Sprintf("%s-%d", id, n)
 }
 
-// flapsLong says whether time passes over a controller that does not come to rest, so that
-// it can be counted how often it writes.
+// flapsDuringWait reports whether the phase waits while the controller is in a reconcile loop,
+// which leaves enough time to count its writes.
 func flapsLong(leg rollouts.Leg) bool {
 	for i, next := range leg.Stops[1:] {
 		if leg.Stops[i].Restless && next.Move.Act == rollouts.ActElapse {
@@ -156,7 +159,8 @@ func flapsLong(leg rollouts.Leg) bool {
 	return false
 }
 
-// leadsIn are the values of CanaryTo in legs, and up to the end of a step.
+// canaryTargetCheck returns a check of the canary target's values from the start of the given
+// phases to the end of step to.
 func (p *Plan) leadsIn(legs []rollouts.Leg, to string) judge.Check {
 	trace := rollouts.Trace{Start: legs[0].Start}
 	for _, leg := range legs {
@@ -165,11 +169,11 @@ func (p *Plan) leadsIn(legs []rollouts.Leg, to string) judge.Check {
 	return p.In(trace, series.Window{From: legs[0].Title, To: to}, CanaryTo)
 }
 
-// passesASecond: an idle controller passes now and then, for its informers or a timer
-// that is left; more is a loop.
+// maxIdleReconcilesPerSecond allows for an idle controller's informer resyncs and leftover timers.
+// A higher rate indicates a reconcile loop.
 const passesASecond = 1
 
-// ending claims that all of it stays as it has ended.
+// steadyStateClaims claims that nothing changes after the last move.
 func (p *Plan) ending() []judge.Claim {
 	calm := append(p.Moving(), Total, Stable, Current, Paused, Abort)
 	if p.Spec.SecondService {

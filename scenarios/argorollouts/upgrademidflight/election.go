@@ -13,29 +13,30 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Times of the leader election: the controller's own defaults (controller/controller.go:92,
-// :95 and :98, v1.8.3), and what the library makes of them.
+// Leader election timing: the controller's defaults (controller/controller.go:92, :95 and :98,
+// v1.8.3) and the bounds that follow from them.
 const (
 	leaseDuration = 15 * time.Second
 	renewEvery    = 2 * time.Second
-	// retryMost: who waits asks again after 1 to 2.2 times the retry period
+	// maxRetryInterval is 2.2 times the retry period. A candidate retries after 1 to 2.2 periods
 	// (k8s.io/client-go tools/leaderelection/leaderelection.go:72 and :251, v0.29.3).
 	retryMost = 4400 * time.Millisecond
-	// slow is what the requests of it may take on a busy machine.
+	// requestSlack allows for slow API requests on a busy machine.
 	slow = time.Second
 )
 
-// leases is the resource of the leader's lease.
+// leases is the resource of the leader election Lease.
 const leases = "leases.coordination.k8s.io"
 
-// Series of the election. The first version is process 1, the other process 2.
+// Names of the leader election series. The old controller is process 1, and the new one is process
+// 2.
 const seriesHolder = "lease"
 
 func seriesIdentity(process int) string { return fmt.Sprintf("identity.%d", process) }
 func seriesLeads(process int) string    { return fmt.Sprintf("leads.%d", process) }
 func seriesWrote(process int) string    { return fmt.Sprintf("wrote.%d", process) }
 
-// processes are the numbers of both.
+// processes lists the numbers of the old and the new controller.
 var processes = [2]int{1, 2}
 
 func electionDefinitions() []series.Definition {
@@ -58,7 +59,8 @@ func electionDefinitions() []series.Definition {
 	return out
 }
 
-// election: who leads when, how long nobody does, and that nobody else writes.
+// electionClaims claims the order of the leaders, the time without a leader, and that only the
+// leader writes.
 func (k key) election() []judge.Claim {
 	in := k.Drilled()
 	basis := k.Basis(rollouts.RuleLease, rollouts.RuleRelease)
@@ -72,7 +74,7 @@ func (k key) election() []judge.Claim {
 	}
 }
 
-// broken adds why a finding is broken, and where.
+// markBroken returns f as a broken finding with the given reason, located at point p.
 func broken(f judge.Finding, p series.Point, format string, args ...any) judge.Finding {
 	f.Status, f.Why = judge.Broken, fmt.Sprintf(format, args...)
 	if at := p.T; at > 0 {
@@ -81,7 +83,7 @@ func broken(f judge.Finding, p series.Point, format string, args ...any) judge.F
 	return f
 }
 
-// leaders: the lease is the first one's and then the other's.
+// leaderOrderCheck checks that the old controller holds the Lease first and the new one second.
 type leaders struct{ in series.Window }
 
 func (leaders) Predicted() string { return "1 → 2" }
@@ -132,11 +134,11 @@ func (c leaders) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// interregnum is the time without a leader.
+// leaderGapCheck checks the time without a leader.
 type interregnum struct{ end string }
 
-// The least is where the first version has just not renewed its lease when it ends; the
-// most where it has just renewed it, the other sees that late, and asks late again.
+// The gap is shortest if the old controller stops just before renewing its Lease. It is longest if
+// the old controller has just renewed, and the new one both observes that late and retries late.
 const (
 	least = leaseDuration - renewEvery - slow
 	most  = leaseDuration + 2*retryMost + slow
@@ -173,7 +175,7 @@ func (c interregnum) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// writers: each write is one of the controller that leads.
+// leaderWritesCheck checks that each controller writes only while it is the leader.
 type writers struct {
 	in  series.Window
 	end string

@@ -11,12 +11,13 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Plan plays the parameters: up to the change on the rules of one version, from then on on
-// those of the other.
+// Plan simulates the update with the old release's rules up to the upgrade, and with the new
+// release's rules after it.
 func (p *Params) Plan(runner.Setting) *runner.Plan {
 	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.From))
 	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.To))
-	// What the change does to a Rollout in the middle of an update, by the model of upgrade-noop.
+	// Use the upgrade-noop model to find the upgrade's effect on a Rollout with an update in
+	// progress.
 	_, cause := rollouts.NewLife(rollouts.Member{Updated: true, Pauses: true, Paused: true, BareAnalysis: p.When == Analysing}, from.Group).Change(to.Group)
 	c := p.setUp(from)
 	last, next := p.begin(c)
@@ -42,10 +43,10 @@ func (p *Params) Plan(runner.Setting) *runner.Plan {
 	return p.Planned(c, func(plan *runner.Plan, out *judge.Prediction) { key{plan, p, cause, from.Group}.ask(out) })
 }
 
-// window is rollbackWindow.revisions of the Rollout that is rolled back.
+// rollbackRevisions is the Rollout's rollbackWindow.revisions in the rolling-back case.
 const window = 3
 
-// setUp is v1, and where the Rollout is rolled back v2 after it.
+// setUp deploys v1. In the rolling-back case it also promotes v2.
 func (p *Params) setUp(from rollouts.Rules) *canary.Course {
 	spec := p.Model(p.AbortDelay)
 	if i := slices.IndexFunc(spec.Steps, func(s rollouts.Step) bool { return s.Pause != nil && s.Pause.Indefinite }); i >= 0 && p.When == Analysing {
@@ -62,13 +63,14 @@ func (p *Params) setUp(from rollouts.Rules) *canary.Course {
 	return c
 }
 
-// begin brings the update to where the controller is replaced. It returns the move that
-// the controller still answers while it ends, if any, and what the update then waits for.
+// advanceToUpgrade simulates the update up to the point where the controller is replaced. last is
+// the move that the old controller is still handling when it stops, if any. next is the move that
+// the update then waits for.
 func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
 	switch writes := p.At == AtWrite; p.When {
 	case Scaling:
 		c.Turn(canary.LegUpdate, rollouts.Deploy(runner.V2))
-		if writes { // a promotion would skip a step that is done, and not yet known to be
+		if writes { // a promotion would skip a step that is complete but not yet recorded as complete
 			return half(c, runner.V2), next
 		}
 		return last, half(c, runner.V2)
@@ -97,14 +99,16 @@ func (p *Params) begin(c *canary.Course) (last, next rollouts.Move) {
 	return last, rollouts.Do(rollouts.ActPromote)
 }
 
-// half lets half of a version's missing pods become ready, and returns the move of the rest.
+// readyHalf makes half of a version's unready pods ready, and returns the move that makes the rest
+// ready.
 func half(c *canary.Course, version string) rollouts.Move {
 	rs := c.Set(version)
 	c.Ramp("some of "+version+" becomes ready", version, rs.Available+(rs.Size-rs.Available)/2)
 	return rollouts.Ready(version, c.Set(version).Size)
 }
 
-// suits refuses a flight that is not where the parameters say when the controller is replaced.
+// checkUpgradePoint rejects parameters with which the update is not in the state that When requires
+// at the upgrade.
 func (p *Params) suits(c *canary.Course) {
 	s := c.Machine.Status()
 	rs := c.Set(s.Current)
@@ -116,8 +120,9 @@ func (p *Params) suits(c *canary.Course) {
 	c.RefuseIf(p.When == Aborting && p.At == AtRest && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
 }
 
-// end is the leg in which the first version ends, in the last pass after a move if there is one.
-// It gets no further: what it would do again and again it does not.
+// addShutdownPhase adds the phase in which the old controller stops. If last is a move, the
+// controller stops during the final reconcile for that move, so that reconcile's events are
+// dropped.
 func (p *Params) end(c *canary.Course, last rollouts.Move) {
 	if last.Act != rollouts.ActNone {
 		c.Turn(p.stepEnd(), last)
@@ -127,23 +132,23 @@ func (p *Params) end(c *canary.Course, last rollouts.Move) {
 	c.Leg(p.stepEnd(), rollouts.Do(map[string]rollouts.Act{Graceful: rollouts.ActStop, Kill: rollouts.ActKill}[p.How]))
 }
 
-// watched is what the update waits for, with a controller that sees it come.
+// addPendingMove applies the move that the update waits for while the new controller is running.
 func watched(c *canary.Course, next rollouts.Move) {
 	switch {
-	case next.Act == rollouts.ActReady: // it sees the pods one by one
+	case next.Act == rollouts.ActReady: // the controller sees the pods become ready one by one
 		c.Ramp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Act == rollouts.ActElapse:
 		c.Turn("abort delay", next)
-	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing(): // else the update has begun again
+	// otherwise the update has restarted from its first step
+	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing():
 		c.Turn(string(next.Act), next)
 	}
 }
 
-// mostLegs bounds a course that does not get anywhere.
+// maxPhases stops the simulation of an update that makes no progress.
 const mostLegs = 20
 
-// finish lets pods become ready, promotes pauses and lets delays pass until nothing more
-// is to come.
+// finishUpdate makes pods ready, promotes pauses and waits out delays until nothing is pending.
 func finish(c *canary.Course) {
 	for n, suffix := 1, ""; n <= mostLegs; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
 		_, delayed := c.Machine.NextDeadline()
@@ -152,7 +157,7 @@ func finish(c *canary.Course) {
 			c.Heal("v1 becomes whole"+suffix, runner.V1)
 		case c.Machine.Missing(runner.V2):
 			c.Heal("v2 becomes whole"+suffix, runner.V2)
-		case s.Abort && delayed && c.Title == "abort delay"+suffix: // the new version has set a deadline of its own
+		case s.Abort && delayed && c.Title == "abort delay"+suffix: // the new controller has set its own deadline
 			c.Wait(c.Title + ", again")
 		case s.Abort && delayed:
 			c.Wait("abort delay" + suffix)

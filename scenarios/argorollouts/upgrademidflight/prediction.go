@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Series beside those of every update.
+// Names of the series that upgrade-mid-flight adds.
 const (
 	seriesRevision = "revision"    // the Rollout's revision
 	seriesHash     = "hash.wanted" // status.currentPodHash
-	seriesSets     = "replicasets" // how many ReplicaSets there are
-	seriesAnalyses = "analyses"    // how many analyses there are
+	seriesSets     = "replicasets" // number of ReplicaSets
+	seriesAnalyses = "analyses"    // number of AnalysisRuns
 )
 
 func definitions() []series.Definition {
@@ -38,11 +38,12 @@ func definitions() []series.Definition {
 	}
 }
 
-// key derives the claims about the change.
+// upgradePredictor builds the claims about the controller upgrade.
 type key struct {
 	*runner.Plan
 	p *Params
-	// cause is what the change from a group of releases does to the update.
+	// cause is the upgrade's effect on the update in progress. from is the old controller's release
+	// group.
 	cause rollouts.Cause
 	from  rollouts.Group
 }
@@ -58,7 +59,7 @@ func (k key) ask(out *judge.Prediction) {
 	}
 }
 
-// change: the other version starts, lives, and goes on with what it finds.
+// takeoverClaims claims that the new controller starts, keeps running and continues the update.
 func (k key) change() []judge.Claim {
 	tag := " (" + scenario.ModelVersion(k.p.To) + ")"
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
@@ -78,7 +79,7 @@ func (k key) change() []judge.Claim {
 			Check: judge.Quiet{Of: []string{seriesRevision, seriesSets, seriesHash}, For: k.p.Quiet.Std(), Window: after},
 		},
 	}
-	if k.p.At == AtRest { // else nobody can tell what of its pass the first version has done
+	if k.p.At == AtRest { // otherwise it is unknown how much of its last reconcile the old controller completed
 		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.goesOn(), Basis: k.unchanged(), Check: k.In(takes.Trace, runner.During(takes.Title), runner.Index)})
 	}
 	if k.p.When == Analysing {
@@ -90,7 +91,8 @@ func (k key) change() []judge.Claim {
 	return out
 }
 
-// starts says what is claimed of the start: with leader election nothing follows it yet.
+// startDescription returns the text of the claim about the new controller's start. With leader
+// election, the new controller does no work at that point.
 func (k key) starts() string {
 	if k.p.Election {
 		return "the version that takes over starts, beside the first one"
@@ -98,7 +100,8 @@ func (k key) starts() string {
 	return "the version that takes over starts, and comes to rest where the model says"
 }
 
-// analyses: one that was begun goes on, and an update that begins again has another.
+// analysisCountClaim claims the number of AnalysisRuns. A running analysis continues, and an update
+// that restarts creates a second one.
 func (k key) analyses() judge.Claim {
 	want := 1
 	if k.cause.Effect == rollouts.Restarted {
@@ -110,16 +113,17 @@ func (k key) analyses() judge.Claim {
 	}
 }
 
-// writtenByControllers are the series of what nobody but a controller writes.
+// writtenByControllers returns the names of the series that only a controller changes.
 func (k key) writtenByControllers() []string {
 	out := []string{runner.Size(runner.V1), runner.Size(runner.V2), runner.Index}
-	if leg, _ := k.Leg(stepAway); leg.Move().Act == rollouts.ActPromote { // the command writes the Rollout
+	if leg, _ := k.Leg(stepAway); leg.Move().Act == rollouts.ActPromote { // the promote command itself writes the Rollout
 		return append(out, canary.Written(k.Plan)...)
 	}
 	return append(out, canary.Written(k.Plan, runner.Rollouts)...)
 }
 
-// goesOn says what the version that takes over does with the step that it finds.
+// resumeDescription returns the text of the claim about whether the new controller resumes or
+// restarts the steps.
 func (k key) goesOn() string {
 	if k.cause.Effect == rollouts.Restarted {
 		return "the version that takes over begins again with the first step: " + k.cause.Why
@@ -127,7 +131,8 @@ func (k key) goesOn() string {
 	return "the version that takes over goes on with the step that it finds"
 }
 
-// unchanged is why a ReplicaSet and a step are found again, in both versions, or are not.
+// sourceRefs returns the source locations in both releases that decide whether the new controller
+// recognizes the existing ReplicaSet and step.
 func (k key) unchanged() []string {
 	var out []string
 	for _, b := range k.cause.Basis {

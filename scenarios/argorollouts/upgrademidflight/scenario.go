@@ -1,5 +1,5 @@
-// Package upgrademidflight is the scenario upgrade-mid-flight: the Argo Rollouts controller
-// is replaced while an update is under way.
+// Package upgrademidflight implements the scenario upgrade-mid-flight, which replaces the Argo
+// Rollouts controller while an update is in progress.
 package upgrademidflight
 
 import (
@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of upgrade-mid-flight.
 type Params struct {
 	From      string            `json:"from" doc:"version that the update begins under: a release, or directory@release"`
 	To        string            `json:"to" doc:"version that takes its place; the same one is a restart"`
@@ -49,7 +49,7 @@ const (
 	Kill     = "kill"
 )
 
-// Scenario is upgrade-mid-flight.
+// Scenario implements upgrade-mid-flight.
 type Scenario struct{ canary.Base }
 
 var (
@@ -73,7 +73,7 @@ func (Scenario) Defaults() any {
 	return p
 }
 
-// Releases are both versions, or one that is started anew.
+// Releases returns the old and the new controller release. They are the same for a restart.
 func (Scenario) Releases(params any) map[string][]string {
 	p := params.(*Params)
 	return scenario.Succession(p.From, p.To)
@@ -81,10 +81,12 @@ func (Scenario) Releases(params any) map[string][]string {
 
 func (Scenario) Elects(params any) bool { return params.(*Params).Election }
 
-// Exclusive: the lease of the leader is outside of the Rollout's namespace.
+// Exclusive reports whether the run needs its own cluster. It does with leader election, because
+// the Lease is outside the run's namespace.
 func (Scenario) Exclusive(params any) bool { return params.(*Params).Election }
 
-// Check also refuses what has no write of a weight to end in.
+// Check validates the parameters. It rejects at: write for cases in which no weight is about to be
+// written.
 func (p *Params) Check(on runner.Setting) error {
 	switch err := cmp.Or(scenario.CheckRelease("from", p.From), scenario.CheckRelease("to", p.To), p.Params.Check(on)); {
 	case err != nil:
@@ -107,7 +109,7 @@ func (p *Params) Check(on runner.Setting) error {
 	return nil
 }
 
-// Expected is that of the course, and what the change takes.
+// Expected returns the estimated duration of the update plus the controller upgrade.
 func (s Scenario) Expected(params any) time.Duration {
 	const change = 10 * time.Second
 	p := params.(*Params)
@@ -118,7 +120,7 @@ func (s Scenario) Expected(params any) time.Duration {
 	return d
 }
 
-// Steps of the script beside those of the course.
+// Names of the script steps that upgrade-mid-flight adds.
 const (
 	stepSetUp = "promote v2"
 	stepAway  = "no controller"
@@ -129,7 +131,7 @@ func (p *Params) stepEnd() string {
 	return fmt.Sprintf("%s %s", map[string]string{Graceful: "stop", Kill: "kill"}[p.How], p.From)
 }
 
-// stepTakes is the step in which the other version takes over.
+// stepTakeover returns the name of the step in which the new controller takes over.
 func (p *Params) stepTakes() string {
 	if p.Election {
 		return p.To + " leads"

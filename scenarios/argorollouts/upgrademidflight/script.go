@@ -13,12 +13,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Script begins the update under the first version, puts the other in its place, and
-// sees the update to its end.
+// Script starts the update under the old controller, replaces the controller, and completes the
+// update.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	s := &script{Script: runner.NewScript(p, st), p: p}
-	if runner.Newer(p.To, p.From) { // before anything is there, as in a cluster before and after any change between the two
+	// install the newer CRDs first, as a cluster has them during any switch between the two
+	// releases
+	if runner.Newer(p.To, p.From) {
 		if err := st.Step(ctx, "CRDs of "+p.To, func(ctx context.Context) error { return st.Install(ctx, p.To) }); err != nil {
 			return err
 		}
@@ -28,20 +30,20 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 	}
 	for _, leg := range s.Legs() {
 		err := st.Step(ctx, leg.Title, func(ctx context.Context) error { return s.make(ctx, leg) })
-		if err != nil || leg.Title == p.stepStart() && !s.started { // then nobody is there to see the update to its end
+		if err != nil || leg.Title == p.stepStart() && !s.started { // no controller is running to complete the update
 			return err
 		}
 	}
 	return st.Step(ctx, stepQuiet, func(ctx context.Context) error { return cmp.Or(st.Quiet(ctx, s.Quiet), st.Controller.Ended()) })
 }
 
-// script is the script under way.
+// upgradeScript holds the state of an upgrade-mid-flight run.
 type script struct {
 	*runner.Script
 	p *Params
-	// started: the other version was.
+	// started reports whether the new controller has started.
 	started bool
-	// leader is who had the lease before the first version ended.
+	// leader is the Lease holder before the old controller stopped.
 	leader string
 }
 
@@ -65,10 +67,11 @@ func (s *script) make(ctx context.Context, leg rollouts.Leg) (err error) {
 	return s.Make(ctx, leg)
 }
 
-// writeLimit is how long the first version may take to write a weight.
+// writeLimit is how long the old controller may take to write a weight.
 const writeLimit = 15 * time.Second
 
-// end ends the first version: at once, or as soon as the weight that follows on a move is seen.
+// stopController stops the old controller, either immediately or as soon as it has written the
+// weight for the phase's first move.
 func (s *script) end(ctx context.Context, leg rollouts.Leg) error {
 	s.leader = s.holder()
 	if err := s.Act(ctx, leg.Stops[0]); err != nil || s.p.At == AtRest {
@@ -80,7 +83,7 @@ func (s *script) end(ctx context.Context, leg rollouts.Leg) error {
 	return s.Act(ctx, leg.Stops[len(leg.Stops)-1])
 }
 
-// holder is who has the lease of the leader as it was recorded last.
+// leaseHolder returns the most recently recorded holder of the leader election Lease.
 func (s *script) holder() string {
 	for _, o := range s.Stage.Recorder.Objects(leases, argorollouts.Namespace) {
 		var v series.View
