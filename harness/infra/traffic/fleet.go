@@ -8,52 +8,50 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// FleetSettings is what a fleet of proxies was told to do.
+// FleetSettings is the configuration of a fleet of simulated proxies.
 type FleetSettings struct {
-	// Proxies is how many begin, not counting growth.
+	// Proxies is the initial number of proxies.
 	Proxies int `json:"proxies"`
-	// Cohort is the version that they tell istiod they have.
+	// ProxyVersion is the version that the proxies report to istiod.
 	Cohort string `json:"cohort"`
-	// Istiod is the address that all connect to; empty: each time one of those that
-	// are Ready, which the fleet is told.
+	// Istiod is the address that all proxies connect to. If empty, each connection picks one of the
+	// Ready replicas listed on the fleet's standard input.
 	Istiod string `json:"istiod,omitempty"`
-	// OverNS is how long it takes until the last has begun.
+	// RampNS is the time over which the proxies start.
 	OverNS int64 `json:"overNS,omitempty"`
-	// Together: no connection is ended by its proxy. Otherwise the first one of each
-	// is, after the rest of a life that began before.
+	// Synchronized is true if proxies never close a connection themselves. Otherwise each closes
+	// its first one after a random remaining lifetime, which staggers connection ages.
 	Together bool `json:"together,omitempty"`
-	// AgeNS and GraceNS are what those lives are drawn from.
+	// AgeNS and GraceNS determine the range of those lifetimes.
 	AgeNS   int64 `json:"ageNS,omitempty"`
 	GraceNS int64 `json:"graceNS,omitempty"`
-	// CloseOnGoAway: proxies leave when they are asked to.
+	// CloseOnGoAway is true if proxies disconnect as soon as they receive GOAWAY.
 	CloseOnGoAway bool   `json:"closeOnGoAway,omitempty"`
 	Seed          uint64 `json:"seed"`
 }
 
-// Connections is what became of a fleet's connections in (FromNS, ToNS], in the
-// order of their times. Intervals follow each other without a hole; there is one
-// at least every second.
+// ConnectionBatch holds a fleet's connection events in (FromNS, ToNS], in time order. Batches are
+// contiguous, and one is written at least every second.
 type Connections struct {
 	Seq    int64 `json:"seq"`
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
-	// Events have their times since the Unix epoch.
+	// Events have timestamps in nanoseconds since the Unix epoch.
 	Events []recording.Connection `json:"events,omitempty"`
-	// LateNS is by how much the interval ended later than it should have: as late
-	// the fleet may have noticed what happened.
+	// LateNS is how late the interval ended. Its events may have been noticed that late too.
 	LateNS int64 `json:"lateNS,omitempty"`
 }
 
-// FleetTotals counts all that became of a fleet's connections.
+// FleetTotals counts all connection events of a fleet.
 type FleetTotals struct {
 	Intervals int64 `json:"intervals"`
-	// Proxies is how many ever began.
+	// Proxies is the number of proxies ever started.
 	Proxies  int64 `json:"proxies"`
 	Connects int64 `json:"connects"`
 	GoAways  int64 `json:"goaways"`
 	Closes   int64 `json:"closes"`
 	Rejects  int64 `json:"rejects"`
-	// Open is how many connections are open, or were when their proxies left.
+	// Open counts the connections that are open, or were open when their proxy stopped.
 	Open int64 `json:"open"`
 }
 
@@ -75,15 +73,15 @@ func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 	}
 }
 
-// tardy is how late an interval may end to count as in time: half of a fleet's
-// tick of 100 ms.
+// maxTickDelay is how late an interval may end and still count as on time. It is half of the
+// fleet's 100 ms tick.
 const tardy = 50 * time.Millisecond
 
-// book is what is known of a fleet's proxies.
+// proxyTracker tracks the state of a fleet's proxies to validate their events.
 type book struct {
 	proxies map[string]*proxy
 
-	mu     sync.Mutex // the totals are asked for while lines are read
+	mu     sync.Mutex // guards totals, which is read concurrently with Read
 	totals FleetTotals
 }
 
@@ -96,11 +94,10 @@ type proxy struct {
 
 func newBook() *book { return &book{proxies: map[string]*proxy{}} }
 
-// Fleet counts what became of a fleet's connections so far. It may be called
-// while lines are read.
+// FleetTotals returns the fleet's event counts so far. It is safe to call concurrently with Read.
 func (t *Tap) Fleet() FleetTotals {
 	select {
-	case <-t.started: // what it reads was written before
+	case <-t.started: // t.fleet is set before started is closed
 	default:
 		return FleetTotals{}
 	}
@@ -139,8 +136,8 @@ func (t *Tap) connections(c *Connections) error {
 	return nil
 }
 
-// checkConnections refuses an interval that does not follow the last one, was not
-// received when it should have been, or holds what did not happen in it.
+// checkConnections rejects a batch that does not follow the previous one, arrived too early or too
+// late, or has events outside its interval or out of order.
 func (t *Tap) checkConnections(c *Connections) error {
 	switch {
 	case t.hello == nil:
@@ -166,8 +163,7 @@ func (t *Tap) checkConnections(c *Connections) error {
 	return t.checkAge(fmt.Sprintf("interval %d", c.Seq), c.ToNS, time.Duration(c.LateNS)+t.cfg.Delay)
 }
 
-// take refuses an event that cannot happen to its proxy as it is, and keeps what
-// the proxy is then.
+// apply validates an event and updates its proxy's state.
 func (b *book) take(e *recording.Connection) error {
 	p := b.proxies[e.Proxy]
 	if err := p.refuse(e); err != nil {
@@ -188,7 +184,8 @@ func (b *book) take(e *recording.Connection) error {
 	return nil
 }
 
-// refuse says why an event cannot happen to a proxy; p is nil before it began.
+// validate returns an error if the event contradicts the proxy's state. p is nil before the proxy
+// has started.
 func (p *proxy) refuse(e *recording.Connection) error {
 	impossible := func(format string, args ...any) error {
 		return broken("proxy %q is said to be %s: %s", e.Proxy, e.Event, fmt.Sprintf(format, args...))
@@ -206,7 +203,7 @@ func (p *proxy) refuse(e *recording.Connection) error {
 	case p.left:
 		return impossible("it has left")
 	}
-	open, closed := true, true // what it may be
+	open, closed := true, true // the states in which the event is valid
 	switch e.Event {
 	case recording.Connected, recording.Rejected:
 		open = false
@@ -233,7 +230,7 @@ func (p *proxy) refuse(e *recording.Connection) error {
 	return nil
 }
 
-// over says which proxy is still there when the fleet has ended.
+// checkAllStopped returns an error if a proxy is still running after the fleet has ended.
 func (b *book) over() error {
 	for name, p := range b.proxies {
 		if !p.left {
@@ -243,7 +240,7 @@ func (b *book) over() error {
 	return nil
 }
 
-// lost emits from when on nothing is known of a fleet that did not end.
+// emitFleetGap emits a gap from the last batch until now, for a fleet whose output ended early.
 func (t *Tap) lost() {
 	if t.fleet == nil {
 		return

@@ -5,28 +5,28 @@ import (
 	"sync"
 )
 
-// Sink writes lines from a goroutine of its own: a reader that does not keep up
-// must not hold up what the lines tell of. What waits is bounded by what a run
-// produces, some kilobytes a second.
+// Sink writes lines from its own goroutine, so that a slow reader does not delay the traffic being
+// measured. Its queue is unbounded, but a run produces only a few kilobytes per second.
 type Sink struct {
 	out    *Encoder
 	failed func(error)
 
 	mu    sync.Mutex
 	lines []Line
-	wake  chan struct{} // holds one: there are lines, or it is over
+	wake  chan struct{} // signals new lines or Close
 	over  bool
 	done  chan struct{}
 }
 
-// NewSink writes to out and calls failed at most once, if it cannot.
+// NewSink returns a Sink that writes to out. It calls failed at most once, on the first write
+// error.
 func NewSink(out io.Writer, failed func(error)) *Sink {
 	s := &Sink{out: NewEncoder(out), failed: failed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go s.run()
 	return s
 }
 
-// Put never blocks.
+// Put queues a line and never blocks.
 func (s *Sink) Put(l Line) {
 	s.mu.Lock()
 	s.lines = append(s.lines, l)
@@ -41,7 +41,7 @@ func (s *Sink) signal() {
 	}
 }
 
-// Close returns when all has been written.
+// Close waits until all queued lines are written.
 func (s *Sink) Close() {
 	s.mu.Lock()
 	s.over = true

@@ -14,67 +14,65 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// ErrNotWhole is what errors match that say the record itself is not to be
-// trusted: lines are missing, counts do not add up, or clocks disagree. Other
-// errors of Tap.Read are the reader's own, and reading may be resumed.
+// ErrInvalidOutput means that a client's output cannot be trusted: lines are missing, counts do not
+// add up, or clocks disagree. Other errors of OutputReader.Read come from the io.Reader, and
+// reading can resume after them.
 var ErrNotWhole = errors.New("the client's record is not whole")
 
-// Bounds of a Tap that was not told others.
+// Defaults of OutputReaderConfig.
 const (
-	// defaultEarly allows for clocks of one machine that are read at different
-	// moments; more would be another clock.
+	// defaultMaxClockSkew allows for reading one machine's clock at different moments. A larger
+	// skew indicates a different clock.
 	defaultEarly = 20 * time.Millisecond
-	// defaultDelay is generous to a busy kubelet, which reads and forwards logs.
+	// defaultMaxDelay allows for a busy kubelet, which forwards the logs.
 	defaultDelay = 5 * time.Second
 )
 
-// quickReturn is how soon a stream that istiod closed for its age has to be back
-// to count as not interrupted: istiod debounces changes for 100 ms and delivers
-// those that it missed with the first answer.
+// maxLosslessReconnect is how quickly a stream closed at the maximum connection age must return for
+// its gap to be lossless. istiod debounces changes for 100 ms and includes missed ones in the first
+// response.
 const quickReturn = time.Second
 
-// maxLine bounds one line, in bytes: with a hundred pods and many causes a bin
-// has some 10 kB.
+// maxLine is the maximum line length in bytes. A bin with a hundred pods and many causes has about
+// 10 kB.
 const maxLine = 1 << 20
 
-// TapConfig says whose lines are read and by which clock.
+// OutputReaderConfig specifies the client to read and the recording's clock.
 type TapConfig struct {
-	// Client is the name that the client must give itself. Lines that are not its
-	// record are kept as log lines of the component "traffic-<client>".
+	// Client is the name that the client must report. Lines that are not JSON are recorded as log
+	// lines of the component "traffic-<client>".
 	Client string
 	// Base is t = 0 of the recording.
 	Base time.Time
 	// Now is the recording's clock; like Base it should have a monotonic reading.
 	Now func() time.Time
-	// Early is by how much a bin may be received before it ended, on account of
-	// clocks; 0 means 20 ms.
+	// MaxClockSkew is how long before its end a bin may arrive. 0 means 20 ms.
 	Early time.Duration
-	// Delay is how long after the time limit of its last request a bin may be
-	// received; 0 means 5 s. It does not hold for what a log already had when
-	// reading began, during as much time.
+	// MaxDelay is how long after its last request's timeout a bin may arrive. 0 means 5 s. It is
+	// not enforced for the first MaxDelay of a Read, while the log's backlog is read.
 	Delay time.Duration
 }
 
-// Tap reads the lines of one client and emits them as facts. It is for one
-// goroutine, except for Started.
+// OutputReader validates the output lines of one client and converts them to records. Only Started
+// and FleetTotals are safe for concurrent use.
 type Tap struct {
 	cfg     TapConfig
 	emit    func(recording.Fact)
 	started chan struct{}
 
 	next   int64  // number of the next line
-	hello  *Hello // nil until it was said
+	hello  *Hello // nil until received
 	ended  *End
 	seq    int64 // number of the next bin
-	edgeNS int64 // where it has to begin
+	edgeNS int64 // required start of the next bin
 	totals End
 	up     bool
-	down   *Stream // the end of a stream that is not back yet
-	fleet  *book   // nil if the client is no fleet
+	down   *Stream // the last disconnect, while the stream is down
+	fleet  *book   // nil for a load client
 	began  time.Time
 }
 
-// NewTap emits facts from the goroutine that calls Read.
+// NewOutputReader returns a reader that calls emit from the goroutine that calls Read.
 func NewTap(cfg TapConfig, emit func(recording.Fact)) *Tap {
 	if cfg.Early == 0 {
 		cfg.Early = defaultEarly
@@ -85,18 +83,17 @@ func NewTap(cfg TapConfig, emit func(recording.Fact)) *Tap {
 	return &Tap{cfg: cfg, emit: emit, started: make(chan struct{})}
 }
 
-// Started is closed when the client has said hello: its requests are under way.
+// Started returns a channel that is closed when the client's Hello line has been read.
 func (t *Tap) Started() <-chan struct{} { return t.started }
 
-// Ended says whether the client has said how much it did, its last line.
+// Ended reports whether the client's final summary line has been read.
 func (t *Tap) Ended() bool { return t.ended != nil }
 
-// Hello is what the client said of itself, or nil.
+// Hello returns the client's Hello line, or nil if none has been read.
 func (t *Tap) Hello() *Hello { return t.hello }
 
-// Read reads until the end of r, which is no error. It may be called again with
-// a log that was opened anew: what was read already is passed over, and a part
-// of a line at the end of r is expected to come again.
+// Read processes lines until EOF, which is not an error. It can be called again with a reopened
+// log: lines already read are skipped, and a partial last line is expected to be sent again.
 func (t *Tap) Read(r io.Reader) error {
 	t.began = t.cfg.Now()
 	lines := bufio.NewReaderSize(r, 64<<10)
@@ -119,7 +116,7 @@ func (t *Tap) Read(r io.Reader) error {
 	}
 }
 
-// Close ends the record. It is an error if the client did not end it.
+// Close emits any open gaps. It returns an error if the client's summary line is missing.
 func (t *Tap) Close() error {
 	if t.down != nil {
 		t.gap(t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(), "not back when the record ended", false)
@@ -131,7 +128,7 @@ func (t *Tap) Close() error {
 	return nil
 }
 
-// readLine returns a line without its end. A part of one is none.
+// readLine returns the next line without its terminator. A partial line is discarded.
 func readLine(r *bufio.Reader) (string, error) {
 	var line []byte
 	for {
@@ -149,7 +146,7 @@ func readLine(r *bufio.Reader) (string, error) {
 	}
 }
 
-// line takes one line of the record. It returns its number.
+// line processes one JSON line and returns its number.
 func (t *Tap) line(raw []byte, last int64) (int64, error) {
 	l, err := decode(raw)
 	if err != nil {
@@ -172,7 +169,7 @@ func (t *Tap) line(raw []byte, last int64) (int64, error) {
 	return l.N, nil
 }
 
-// again refuses a line of an old number that another process wrote.
+// checkNotRestarted rejects a repeated line that comes from a new client process.
 func (t *Tap) again(l Line) error {
 	if l.Hello != nil && t.hello != nil && *l.Hello != *t.hello {
 		return broken("the client started again: it was process %d, it is process %d", t.hello.PID, l.Hello.PID)
@@ -233,8 +230,8 @@ func (t *Tap) bin(b *Bin) error {
 	return nil
 }
 
-// checkBin refuses a bin that does not follow the last one, does not add up, or
-// was not received when it should have been.
+// checkBin rejects a bin that does not follow the previous one, has inconsistent counts, or arrived
+// too early or too late.
 func (t *Tap) checkBin(b *Bin) error {
 	switch {
 	case t.hello == nil:
@@ -259,9 +256,8 @@ func (t *Tap) checkBin(b *Bin) error {
 	return t.checkClock(b)
 }
 
-// onSchedule says whether so many requests were due in the bin: request k is due
-// k/rate after the start, up to the grain of a rounded instant at either end. What
-// a client did not count it did not measure.
+// onSchedule reports whether the bin's request count matches the configured rate, within one for
+// rounding. A lower count would mean unmeasured requests.
 func (t *Tap) onSchedule(b *Bin) bool {
 	want := t.hello.Settings.Rate * time.Duration(b.ToNS-b.FromNS).Seconds()
 	return math.Abs(float64(b.Due)-want) <= 1
@@ -291,13 +287,13 @@ func checkCounts(b *Bin) error {
 	return nil
 }
 
-// checkClock compares the client's clock with the recording's by when a bin was
-// received: after it ended, and before it is too old.
+// checkClock detects clock skew: a bin must arrive after its end, and not too long after.
 func (t *Tap) checkClock(b *Bin) error {
 	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.LateNS)+t.cfg.Delay)
 }
 
-// checkAge looks when something was received that ended at an instant.
+// checkAge returns an error if an interval that ended at toNS arrived too early, or more than limit
+// late.
 func (t *Tap) checkAge(what string, toNS int64, limit time.Duration) error {
 	now := t.cfg.Now()
 	age := now.Sub(t.cfg.Base) - time.Duration(t.offset(toNS))
@@ -343,7 +339,7 @@ func (t *Tap) stream(s *Stream) error {
 	return nil
 }
 
-// gap emits the time without a stream.
+// gap emits a gap for the time in which the xDS stream was down.
 func (t *Tap) gap(toNS int64, how string, lossless bool) {
 	t.send(recording.Fact{Gap: &recording.Gap{
 		Resource: recording.Delivered, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless, Reason: t.down.Reason + "; " + how,
@@ -367,7 +363,7 @@ func (t *Tap) end(e *End) error {
 	return nil
 }
 
-// offset is an instant of the client on the recording's clock.
+// offset converts a client's Unix time to an offset from the recording's base.
 func (t *Tap) offset(unixNS int64) int64 { return unixNS - t.cfg.Base.UnixNano() }
 
 func (t *Tap) send(f recording.Fact) {

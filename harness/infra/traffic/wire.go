@@ -1,9 +1,9 @@
-// Package traffic is the record that a client keeps of what it does: a client of
-// the workload under test of its requests, a fleet of proxies of its connections
-// to istiod. It has the lines that a client writes while it runs, and the Tap that
-// turns them into facts of a recording. The package is pure; the clients are in
-// load and xdsfleet, the server in echo, the program with all of them in
-// reckon-traffic.
+// Package traffic defines the output of Reckon's traffic clients. A load client reports its
+// requests, and a fleet of simulated proxies reports its connections to istiod. Clients write JSON
+// lines, and OutputReader turns them into records of a recording.
+//
+// This package does no network I/O. The clients are in load and xdsfleet, the server is in echo,
+// and reckon-traffic is the binary that contains them all.
 package traffic
 
 import (
@@ -18,32 +18,32 @@ import (
 // Line is one line of JSON that a client writes to its standard output. Exactly
 // one of the pointers is set. All instants are nanoseconds since the Unix epoch.
 type Line struct {
-	// N numbers the lines from 0, without a hole.
+	// N numbers the lines consecutively from 0.
 	N       int64    `json:"n"`
 	Hello   *Hello   `json:"hello,omitempty"`
 	Bin     *Bin     `json:"bin,omitempty"`
 	Weights *Weights `json:"weights,omitempty"`
 	Stream  *Stream  `json:"stream,omitempty"`
-	// Connections are a fleet's, as bins are those of a client that sends requests.
+	// Connections is written by proxy fleets, as Bin is by load clients.
 	Connections *Connections `json:"connections,omitempty"`
 	End         *End         `json:"end,omitempty"`
 }
 
-// Hello is said once, when the client has its routes and connections and its
-// schedule begins. Lines about the stream and the weights may precede it.
+// Hello is written once, when the client has its routes and connections and starts its schedule.
+// Stream and Weights lines may precede it.
 type Hello struct {
-	// Client names it: "grpc" or "http".
+	// Client is the client's name, such as "grpc" or "http".
 	Client string `json:"client"`
 	PID    int    `json:"pid"`
-	// StartNS is when request 0 is due, or the first proxy begins; the first bin or
-	// interval begins with it.
+	// StartNS is when the first request is scheduled or the first proxy starts. The first interval
+	// begins here.
 	StartNS  int64    `json:"startNS"`
 	Settings Settings `json:"settings,omitzero"`
 	// Fleet is set if the client is a fleet of proxies, which send no requests.
 	Fleet FleetSettings `json:"fleet,omitzero"`
 }
 
-// Settings is what the client was told to do.
+// LoadSettings is the configuration of a load client.
 type Settings struct {
 	// Transport is "grpc" or "http".
 	Transport string `json:"transport"`
@@ -51,19 +51,18 @@ type Settings struct {
 	Target string `json:"target"`
 	// Rate is in requests per second.
 	Rate float64 `json:"rate"`
-	// TimeoutNS is how long a request waits for its answer once it was sent.
+	// TimeoutNS is the time limit for a response, measured from sending.
 	TimeoutNS int64 `json:"timeoutNS"`
 	// BinNS is the width of a bin.
 	BinNS int64 `json:"binNS"`
-	// MaxInFlight bounds the requests that wait for an answer.
+	// MaxInFlight is the maximum number of concurrent requests.
 	MaxInFlight int `json:"maxInFlight"`
-	// KeepAlive: HTTP connections serve more than one request.
+	// KeepAlive is true if HTTP connections are reused.
 	KeepAlive bool `json:"keepAlive,omitempty"`
 }
 
-// Bin counts the requests that were due in [FromNS, ToNS). It is written when
-// all of them have ended, and after the bin before it. Its fields mean what
-// those of recording.Traffic mean.
+// Bin counts the requests scheduled in [FromNS, ToNS). It is written after all of them have
+// finished and after the previous bin. The fields match those of recording.Traffic.
 type Bin struct {
 	Seq      int64               `json:"seq"`
 	FromNS   int64               `json:"fromNS"`
@@ -75,7 +74,7 @@ type Bin struct {
 	Latency  []recording.Bucket  `json:"latency,omitempty"`
 }
 
-// Counts returns the requests that were answered and that failed.
+// Counts returns the number of successful and failed requests.
 func (b Bin) Counts() (answered, failed int64) {
 	for _, a := range b.Answers {
 		answered += a.N
@@ -86,29 +85,28 @@ func (b Bin) Counts() (answered, failed int64) {
 	return answered, failed
 }
 
-// Weights are those of a route as istiod delivered them, in percent by target.
-// They are written when they change; a target that left the route has weight 0.
+// Weights holds a route's weights as delivered by istiod, in percent by target. It is written on
+// every change. A target removed from the route has weight 0.
 type Weights struct {
 	AtNS    int64              `json:"atNS"`
 	Route   string             `json:"route"`
 	Percent map[string]float64 `json:"percent"`
 }
 
-// Stream says that the stream from istiod came or went.
+// StreamEvent reports that the xDS stream from istiod connected or disconnected.
 type Stream struct {
 	AtNS int64 `json:"atNS"`
-	// Up: the stream's first answer is there. Otherwise it has ended.
+	// Up is true if the stream's first response arrived, and false if the stream ended.
 	Up bool `json:"up"`
-	// Same: that answer held the weights of the stream before.
+	// SameWeights is true if that response had the same weights as the previous stream.
 	Same bool `json:"same,omitempty"`
-	// Planned: it ended because the connection had the age at which istiod closes it.
+	// MaxAgeReached is true if istiod closed the connection because of its maximum age.
 	Planned bool `json:"planned,omitempty"`
-	// Reason is why it ended.
+	// Reason is the error that ended the stream.
 	Reason string `json:"reason,omitempty"`
 }
 
-// End is the last line: all requests that were ever due, or all that became of a
-// fleet's connections.
+// Summary is a client's last line. It holds the totals of all requests or connection events.
 type End struct {
 	AtNS     int64       `json:"atNS"`
 	Bins     int64       `json:"bins"`
@@ -118,13 +116,13 @@ type End struct {
 	Fleet    FleetTotals `json:"fleet,omitzero"`
 }
 
-// Encoder numbers and writes lines. It is for one goroutine.
+// Encoder numbers and writes lines. It is not safe for concurrent use.
 type Encoder struct {
 	w io.Writer
 	n int64
 }
 
-// NewEncoder writes to w.
+// NewEncoder returns an Encoder that writes to w.
 func NewEncoder(w io.Writer) *Encoder { return &Encoder{w: w} }
 
 // Encode gives the line its number and writes it, in one Write.
@@ -141,7 +139,7 @@ func (e *Encoder) Encode(l Line) error {
 	return nil
 }
 
-// decode reads one line strictly: client and runner are of one version.
+// decode parses one line strictly, because the client and the runner are the same version.
 func decode(raw []byte) (Line, error) {
 	var l Line
 	d := json.NewDecoder(bytes.NewReader(raw))

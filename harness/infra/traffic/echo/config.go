@@ -9,40 +9,40 @@ import (
 	"time"
 )
 
-// OnTerm is what a server does when it is asked to end (SIGTERM).
+// OnTerm selects how the server reacts to SIGTERM.
 type OnTerm string
 
 const (
-	// Drain: accept no more at once, finish what is in flight, end.
+	// Drain stops accepting requests, finishes those in flight, and exits.
 	Drain OnTerm = "drain"
-	// Exit: end at once; what is in flight is lost.
+	// Exit exits immediately and drops requests in flight.
 	Exit OnTerm = "exit"
-	// Linger: serve as before for a while, then drain.
+	// Linger keeps serving for Config.Linger and then drains.
 	Linger OnTerm = "linger"
 )
 
-// Config says what a server is like. FromEnv reads it from the environment:
+// Config controls the server's behavior. FromEnv reads it from these variables:
 //
-//	POD_NAME       name of the pod, which every answer states. Required
-//	VERSION        version of the template (label reckon.dev/version). Required
-//	TEMPLATE_HASH  hash of the template (label rollouts-pod-template-hash or pod-template-hash)
-//	POD_IP         address of the pod; required with READY_EVERY
-//	READY_DELAY    how long after its start the server is ready, e.g. 2s. Default 0
-//	READY_EVERY    extra delay of (slot+1) x READY_EVERY, where the slot is the number in
-//	               the last two octets of POD_IP modulo READY_SLOTS: pods with
-//	               consecutive addresses become ready one after the other. Default 0
+//	POD_NAME       pod name, included in every response. Required
+//	VERSION        value of the label reckon.dev/version. Required
+//	TEMPLATE_HASH  value of the label rollouts-pod-template-hash or pod-template-hash
+//	POD_IP         pod address; required with READY_EVERY
+//	READY_DELAY    time from start until ready, e.g. 2s. Default 0
+//	READY_EVERY    extra delay of (slot+1) x READY_EVERY, where slot is the last two
+//	               octets of POD_IP modulo READY_SLOTS, so pods with consecutive
+//	               addresses become ready one after another. Default 0
 //	READY_SLOTS    number of slots, 1 to 65536; required with READY_EVERY
-//	FAIL_SHARE     share of the requests that fail, 0 to 1. Default 0
-//	CONCURRENCY    requests served at once, over both protocols; more are refused
-//	               as overloaded. 0, the default, is no limit
-//	WORK           how long a request takes, holding its place, e.g. 20ms. Default 0
-//	ON_TERM        what SIGTERM does: drain, the default (accept no more at once, not
-//	               ready, finish what is in flight, end), exit (end at once) or linger
-//	               (serve as before, ready, for LINGER, then drain)
-//	LINGER         how long; required with ON_TERM=linger, refused otherwise
+//	FAIL_SHARE     fraction of requests that fail, 0 to 1. Default 0
+//	CONCURRENCY    maximum concurrent requests over both protocols; the excess is
+//	               rejected as overloaded. Default 0, no limit
+//	WORK           how long a request occupies a slot, e.g. 20ms. Default 0
+//	ON_TERM        reaction to SIGTERM: drain (default; become unready, finish requests
+//	               in flight, exit), exit (immediately) or linger (stay ready and keep
+//	               serving for LINGER, then drain)
+//	LINGER         duration; required with ON_TERM=linger and rejected without it
 type Config struct {
 	Pod, Version, Hash string
-	// ReadyAfter is the sum of the delays.
+	// ReadyAfter is READY_DELAY plus the READY_EVERY delay.
 	ReadyAfter  time.Duration
 	FailShare   float64
 	Concurrency int
@@ -51,8 +51,7 @@ type Config struct {
 	Linger      time.Duration
 }
 
-// FromEnv reads and checks the environment. The error names all variables that
-// are wrong, on one line.
+// FromEnv reads and validates the environment. The error lists all invalid variables on one line.
 func FromEnv(getenv func(string) string) (Config, error) {
 	e := env{getenv: getenv}
 	c := Config{
@@ -74,7 +73,7 @@ func FromEnv(getenv func(string) string) (Config, error) {
 	return c, e.err()
 }
 
-// slot is the place of an address in the order of readiness.
+// slot returns the position of an address in the readiness order.
 func slot(ip netip.Addr, slots int) int {
 	if !ip.IsValid() || slots < 1 {
 		return 0
@@ -83,7 +82,7 @@ func slot(ip netip.Addr, slots int) int {
 	return (int(b[len(b)-2])<<8 | int(b[len(b)-1])) % slots
 }
 
-// env collects what is wrong with the environment.
+// envReader parses environment variables and collects the errors.
 type env struct {
 	getenv func(string) string
 	errs   []string
@@ -136,7 +135,7 @@ func (e *env) share(name string) float64 {
 	return f
 }
 
-// number reads a whole number; what is not set is 0.
+// number parses an integer. An unset variable is 0.
 func (e *env) number(name string, least, most int) int {
 	v := e.getenv(name)
 	if v == "" {

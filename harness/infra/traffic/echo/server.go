@@ -1,6 +1,6 @@
-// Package echo is the server of the workload under test: it answers gRPC and
-// HTTP by naming its pod, version and template hash. How fast, how much and how
-// reliably, when it is ready and how it ends is in its environment (Config).
+// Package echo is the server of the workload under test. It responds to gRPC and HTTP requests with
+// its pod name, version and template hash. Environment variables control its latency, capacity,
+// failure rate, readiness and shutdown (see Config).
 package echo
 
 import (
@@ -23,17 +23,16 @@ import (
 
 type cause = recording.Cause
 
-// Server serves both protocols until it is told to end.
+// Server serves gRPC and HTTP echo requests.
 type Server struct {
 	cfg   Config
 	out   io.Writer
-	slots chan struct{} // nil: as many at once as come
+	slots chan struct{} // concurrency limit; nil if unlimited
 	ready atomic.Bool
-	mu    sync.Mutex // of out
+	mu    sync.Mutex // guards out
 }
 
-// New logs to out: one line each at the start, when it is ready, when it is told
-// to end and when it ends.
+// New returns a Server that logs to out when it starts, becomes ready, gets SIGTERM and exits.
 func New(cfg Config, out io.Writer) *Server {
 	s := &Server{cfg: cfg, out: out}
 	if cfg.Concurrency > 0 {
@@ -42,9 +41,8 @@ func New(cfg Config, out io.Writer) *Server {
 	return s
 }
 
-// Serve serves gRPC and HTTP on the listeners, which it closes, until ctx ends
-// and what Config.OnTerm wants has been done. Requests are served from the
-// start; being ready is only what /readyz says.
+// Serve serves gRPC and HTTP until ctx ends, then shuts down according to Config.OnTerm and closes
+// the listeners. It serves requests from the start; readiness affects only /readyz.
 func (s *Server) Serve(ctx context.Context, grpcOn, httpOn net.Listener) error {
 	s.log("start grpc=%s http=%s ready-after=%v on-term=%s", grpcOn.Addr(), httpOn.Addr(), s.cfg.ReadyAfter, s.cfg.OnTerm)
 	rpc := grpc.NewServer()
@@ -92,13 +90,13 @@ func drain(rpc *grpc.Server, web *http.Server) {
 	both.Wait()
 }
 
-// cut closes listeners and connections, as the end of a process does.
+// closeNow closes listeners and connections immediately, as a process exit would.
 func cut(rpc *grpc.Server, web *http.Server) {
 	_ = web.Close() // the listener is closed either way
 	rpc.Stop()
 }
 
-// work is what a request costs. It returns a refusal, or the error of ctx.
+// work simulates handling a request. It returns a rejection or the error of ctx on failure.
 func (s *Server) work(ctx context.Context) error {
 	if s.slots != nil {
 		select {

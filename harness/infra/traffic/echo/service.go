@@ -10,16 +10,16 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// Method is the one RPC: an empty message for an empty message. Who answered is
-// in the trailer, which failures have too; that makes generated code needless.
+// Method is the only RPC. Request and response are empty, so no generated code is needed. The
+// trailer identifies the pod, for failures too.
 const Method = "/reckon.traffic.v1.Echo/Call"
 
-// Keys of a trailer, and with that the names of HTTP headers.
+// gRPC trailer keys, which are also the HTTP response header names.
 const (
 	PodKey     = "reckon-pod"
 	VersionKey = "reckon-version"
 	HashKey    = "reckon-template-hash"
-	// CauseKey says why the server failed a request: a recording.Cause.
+	// CauseKey holds the recording.Cause of a request that the server rejected.
 	CauseKey = "reckon-cause"
 )
 
@@ -36,7 +36,7 @@ func description() *grpc.ServiceDesc {
 	}
 }
 
-// handle is what generated code would do, without support for interceptors.
+// handle is the handler that generated code would provide, without interceptor support.
 func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 	if err := decode(new(emptypb.Empty)); err != nil {
 		return nil, err
@@ -67,11 +67,11 @@ func (s *Server) call(ctx context.Context) error {
 	return nil
 }
 
-// refusal is a failure that the server was told to have.
+// rejection is a request failure caused by the server's configuration.
 type refusal struct {
 	cause  cause
 	code   codes.Code
-	status int // of HTTP
+	status int // HTTP status code
 }
 
 func (r refusal) Error() string { return string(r.cause) }

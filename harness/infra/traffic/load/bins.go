@@ -12,44 +12,44 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// outcome is how a request ended: an answer, or a failure if that has a cause.
+// outcome is the result of one request. It is a failure if failure.Cause is set.
 type outcome struct {
 	answer  recording.Answer
 	failure recording.Failure
 }
 
-// failureKey tells failures of a bin apart.
+// failureKey groups the failures of a bin.
 type failureKey struct {
 	cause           recording.Cause
 	version, target string
 }
 
-// bin counts the requests that are due in one interval.
+// bin counts the requests scheduled in one interval.
 type bin struct {
 	from, to time.Duration // since the start
 	due      int64
-	pending  int64 // not ended yet
-	closed   bool  // no more will be due
+	pending  int64 // requests still in flight
+	closed   bool  // no more requests will be added
 	late     time.Duration
 	answers  map[recording.Answer]int64
 	failures map[failureKey]*recording.Failure
 	latency  []time.Duration
 }
 
-// bins emits bins in order, each when it is closed and its requests have ended.
-// All but its scheduling methods may be called by any goroutine.
+// bins emits each bin, in order, once it is closed and its requests have finished. Only the
+// scheduler may call due, advance and stop; the other methods are safe for concurrent use.
 type bins struct {
 	width time.Duration
 	start time.Time
 	emit  func(traffic.Line)
 
 	mu    sync.Mutex
-	open  []*bin // without a hole; the first is the next to be emitted
+	open  []*bin // contiguous; the first is emitted next
 	hist  *hdrhistogram.Histogram
 	total traffic.End
 }
 
-// newBins emits lines while it holds a lock: emit must not block.
+// newBins returns a bins that calls emit with a lock held, so emit must not block.
 func newBins(width time.Duration, start time.Time, emit func(traffic.Line)) *bins {
 	b := &bins{width: width, start: start, emit: emit, hist: hdrhistogram.New(1, time.Hour.Microseconds(), 2)}
 	b.open = []*bin{b.newBin(0)}
@@ -60,8 +60,8 @@ func (b *bins) newBin(from time.Duration) *bin {
 	return &bin{from: from, to: from + b.width, answers: map[recording.Answer]int64{}, failures: map[failureKey]*recording.Failure{}}
 }
 
-// due counts a request that is due at an offset from the start and returns its
-// bin. Offsets never decrease.
+// due counts a request scheduled at an offset from the start and returns its bin. Offsets must not
+// decrease.
 func (b *bins) due(at, late time.Duration) *bin {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -72,7 +72,7 @@ func (b *bins) due(at, late time.Duration) *bin {
 	return x
 }
 
-// reach returns the bin of an offset and closes those before it.
+// binAt returns the bin for an offset and closes all earlier bins.
 func (b *bins) reach(at time.Duration) *bin {
 	last := b.open[len(b.open)-1]
 	for at >= last.to {
@@ -83,7 +83,7 @@ func (b *bins) reach(at time.Duration) *bin {
 	return last
 }
 
-// end counts how a request of a bin ended.
+// end records the outcome of a request in its bin.
 func (b *bins) end(x *bin, o outcome, latency time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,7 +106,7 @@ func (x *bin) fail(f recording.Failure) {
 	x.failures[key].N++
 }
 
-// passed tells that everything due before an offset was counted.
+// advance closes the bins that end by at. All requests scheduled before at must have been counted.
 func (b *bins) passed(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,7 +114,7 @@ func (b *bins) passed(at time.Duration) {
 	b.flush()
 }
 
-// stop closes the last bin at an offset that nothing due comes after.
+// stop closes the last bin at the given offset. No request may be scheduled later.
 func (b *bins) stop(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +126,7 @@ func (b *bins) stop(at time.Duration) {
 	b.flush()
 }
 
-// flush emits what can be.
+// flush emits the leading bins that are complete.
 func (b *bins) flush() {
 	for len(b.open) > 0 && b.open[0].closed && b.open[0].pending == 0 {
 		line := b.line(b.open[0])
@@ -140,7 +140,7 @@ func (b *bins) flush() {
 	}
 }
 
-// totals is what was emitted.
+// totals returns the sums over all emitted bins.
 func (b *bins) totals() traffic.End {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -168,8 +168,8 @@ func (b *bins) line(x *bin) traffic.Bin {
 	return out
 }
 
-// buckets counts latencies in microseconds by the buckets of a histogram. What
-// is out of its range counts as its end.
+// buckets converts latencies to histogram buckets in microseconds, clamped to the histogram's
+// range.
 func (b *bins) buckets(latencies []time.Duration) []recording.Bucket {
 	b.hist.Reset()
 	for _, d := range latencies {

@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// maxText bounds an error's text, in bytes: some of grpc's hold whole addresses
-// and nested reasons several times.
+// maxText is the maximum length of an error text, in bytes. Some gRPC errors repeat addresses and
+// nested reasons several times.
 const maxText = 400
 
-// rpcFailure says why an RPC failed. told is the cause that the server stated in
-// the trailer, version that of its template; both may be empty.
+// rpcFailure classifies a failed RPC. serverCause and version come from the response trailer and
+// may be empty.
 func rpcFailure(err error, told, version string) recording.Failure {
 	text := status.Convert(err).Message()
 	f := recording.Failure{Cause: recording.Cause(told), Version: version, Target: targetIn(text), Text: cut(text)}
@@ -34,7 +34,7 @@ func rpcFailure(err error, told, version string) recording.Failure {
 	return f
 }
 
-// httpFailure says why an HTTP request got no response.
+// httpFailure classifies an HTTP request that got no response.
 func httpFailure(err error) recording.Failure {
 	f := recording.Failure{Text: cut(err.Error())}
 	if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() || errors.Is(err, context.DeadlineExceeded) {
@@ -45,9 +45,9 @@ func httpFailure(err error) recording.Failure {
 	return f
 }
 
-// causeOf reads an error's text, since neither grpc nor net/http has types for
-// these. The texts are those of grpc v1.85.0 and of Linux; the order matters,
-// since one text may hold another's.
+// causeOf classifies an error by its text, because grpc and net/http have no types for these
+// errors. The texts are from grpc v1.85.0 and Linux. Order matters, since one text may contain
+// another.
 func causeOf(text string) recording.Cause {
 	has := func(parts ...string) bool {
 		for _, p := range parts {
@@ -67,10 +67,10 @@ func causeOf(text string) recording.Cause {
 	// internal/xds/xdsclient/requests_counter.go: the circuit breaker of a cluster
 	case has("exceeded on service", "cannot assign requested address", "too many open files"):
 		return recording.ClientLimit
-	// xdsclient/authority.go:505, resolver/serviceconfig.go:168; a name that DNS does not know
+	// xdsclient/authority.go:505, resolver/serviceconfig.go:168, and failed DNS lookups
 	case has("has been removed", "no matched route was found", "does not have a supported route action", "no such host"):
 		return recording.NoRoute
-	// A pod that is gone leaves no host, or one that does not answer a dial.
+	// The address of a deleted pod is unreachable, or dialing it times out.
 	case has("connection refused", "no route to host", "network is unreachable", "i/o timeout"):
 		return recording.Refused
 	case has("EOF", "connection reset by peer", "broken pipe", "goaway", "transport is closing", "closing transport",
@@ -80,14 +80,14 @@ func causeOf(text string) recording.Cause {
 	return recording.Other
 }
 
-// targetIn finds the target of a cluster that a text names.
+// targetIn returns the target of the first xDS cluster named in text.
 func targetIn(text string) string { return target(clusterName.FindString(text)) }
 
-// clusterName matches istiod's names of clusters: direction, port, subset, host.
+// clusterName matches istiod's xDS cluster names: direction|port|subset|host.
 var clusterName = regexp.MustCompile(`outbound\|\d*\|[^|"\s]*\|[^|"\\\s:,]+`)
 
-// target is what a cluster is called in a recording: the subset, or the host's
-// first label where there is none. It is empty for names of another form.
+// target returns an xDS cluster's name in a recording: its subset, or else the first label of its
+// host. It returns "" for names in another format.
 func target(cluster string) string {
 	parts := strings.Split(cluster, "|")
 	if len(parts) != 4 {

@@ -17,38 +17,38 @@ import (
 
 // Transports.
 const (
-	GRPC = "grpc" // proxyless, routed by istiod
-	HTTP = "http" // through the address of a Service
+	GRPC = "grpc" // proxyless gRPC, routed by istiod
+	HTTP = "http" // plain HTTP to a Service address
 )
 
-// Config says what is sent to whom. Flags sets it from a command line.
+// Config specifies the target and the rate of the load. Parse builds it from a command line.
 type Config struct {
-	// Client is the name in the recording; empty: the transport.
+	// Client is the client's name in the recording. It defaults to the transport.
 	Client    string
 	Transport string
 	// Target is host:port of a Service for gRPC, a URL for HTTP.
 	Target string
 	// Rate is in requests per second.
 	Rate float64
-	// Duration is how long requests are sent; 0: until the context ends.
+	// Duration is how long to send requests. 0 means until the context ends.
 	Duration time.Duration
-	// Timeout is how long a request waits for its answer once it was sent.
+	// Timeout is the time limit for a response, measured from sending.
 	Timeout time.Duration
-	// MaxInFlight bounds the requests that wait for an answer.
+	// MaxInFlight is the maximum number of concurrent requests.
 	MaxInFlight int
-	// Bin is the width of a bin.
+	// Bin is the length of each reporting interval.
 	Bin time.Duration
 	// KeepAlive lets an HTTP connection serve more than one request.
 	KeepAlive bool
 
 	// Istiod is host:port of plaintext xDS.
 	Istiod string
-	// Namespace, Pod and IP are what the client tells istiod that it is.
+	// Namespace, Pod and IP identify the client to istiod.
 	Namespace, Pod, IP string
 }
 
-// Parse reads the command line. Errors and usage go to usage; the error is
-// flag.ErrHelp if help was asked for.
+// Parse parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
+// help was requested.
 func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("load", flag.ContinueOnError)
 	f.SetOutput(usage)
@@ -78,7 +78,7 @@ func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, 
 	return c, c.check()
 }
 
-// check says all that is wrong, on one line.
+// check returns an error that lists all invalid settings on one line.
 func (c Config) check() error {
 	var wrong []string
 	need := func(ok bool, format string, args ...any) {
@@ -116,7 +116,7 @@ func hostPort(s string) bool {
 	return err == nil && host != "" && port != ""
 }
 
-// settings is what the record says of them.
+// settings returns the configuration as reported in the Hello line.
 func (c Config) settings() traffic.Settings {
 	return traffic.Settings{
 		Transport: c.Transport, Target: c.Target, Rate: c.Rate, TimeoutNS: c.Timeout.Nanoseconds(), BinNS: c.Bin.Nanoseconds(),

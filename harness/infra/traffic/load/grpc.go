@@ -16,12 +16,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// istioVersion is the version that the client pretends to have: istiod's metric
-// pilot_xds has it as a label, and "-grpc" tells these clients from proxies.
+// istioVersion is the version that the client reports. It becomes a label of istiod's pilot_xds
+// metric, where "-grpc" distinguishes these clients from proxies.
 const istioVersion = "1.31.0-grpc"
 
-// node is who the client says it is. istiod wants four parts in the identity:
-// type, address, pod.namespace and domain.
+// node returns the client's xDS node ID and metadata. istiod requires four parts in the ID: type,
+// address, pod.namespace and domain.
 func (c Config) node() (id string, metadata map[string]string) {
 	return fmt.Sprintf("sidecar~%s~%s.%s~%s.svc.cluster.local", c.IP, c.Pod, c.Namespace, c.Namespace),
 		map[string]string{
@@ -30,7 +30,7 @@ func (c Config) node() (id string, metadata map[string]string) {
 		}
 }
 
-// bootstrap is grpc's xDS configuration, in the form of its file.
+// bootstrap returns the content of gRPC's xDS bootstrap file.
 func (c Config) bootstrap() ([]byte, error) {
 	id, metadata := c.node()
 	return json.Marshal(map[string]any{
@@ -44,10 +44,10 @@ func (c Config) bootstrap() ([]byte, error) {
 // grpcTransport sends RPCs over one channel that istiod routes.
 type grpcTransport struct{ conn *grpc.ClientConn }
 
-// newGRPC takes its configuration from cfg. grpc's own way is an environment
-// variable that it reads before main runs. Retries are off, but for one: a request that no
-// server began to process, since it met the GOAWAY of a pod that ends, is sent once more,
-// unseen (grpc stream.go, shouldRetry). No option of grpc's prevents that.
+// newGRPC returns a gRPC transport. It passes the bootstrap configuration directly, because gRPC
+// reads the usual environment variable before main runs. Retries are disabled, with one exception
+// that no option turns off: gRPC transparently resends a request that hit a terminating pod's
+// GOAWAY before any server processed it (grpc stream.go, shouldRetry).
 func newGRPC(cfg Config) (*grpcTransport, error) {
 	config, err := cfg.bootstrap()
 	if err != nil {

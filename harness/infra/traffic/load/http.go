@@ -15,17 +15,17 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// readyRetry is the pause between two attempts to find the workload.
+// readyRetry is the delay between attempts to reach the workload.
 const readyRetry = 100 * time.Millisecond
 
-// maxBody bounds what is read of a response, in bytes.
+// maxBody is the maximum number of bytes read from a response.
 const maxBody = 4096
 
 // httpTransport sends HTTP/1.1 requests. It never sends one twice.
 type httpTransport struct {
 	url       string
 	dialer    net.Dialer
-	address   string // of the target, once it was resolved
+	address   string // resolved address of the target
 	transport *http.Transport
 }
 
@@ -41,9 +41,8 @@ func newHTTP(cfg Config) (*httpTransport, error) {
 	return t, nil
 }
 
-// ready resolves the target's name and waits until something answers there. The
-// name is resolved once, as a Service keeps its address: otherwise every request
-// would measure DNS too.
+// ready resolves the target and waits until it accepts a connection. A Service keeps its address,
+// so the name is resolved only once, which keeps DNS out of request latencies.
 func (t *httpTransport) ready(ctx context.Context) error {
 	for {
 		err := t.find(ctx)
@@ -78,9 +77,8 @@ func (t *httpTransport) find(ctx context.Context) error {
 	return conn.Close()
 }
 
-// dial connects to the address that was found. Closing the connection resets
-// it: otherwise every one would hold a port for a minute, and there are only
-// some 28000 of them.
+// dial connects to the resolved address. Closing the connection sends a reset, because TIME_WAIT
+// would hold each of the roughly 28,000 ephemeral ports for a minute.
 func (t *httpTransport) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	conn, err := t.dialer.DialContext(ctx, network, t.address)
 	if err != nil {
@@ -94,9 +92,8 @@ func (t *httpTransport) dial(ctx context.Context, network, _ string) (net.Conn, 
 	return conn, nil
 }
 
-// send makes one request. net/http repeats a request by itself if a reused
-// connection turns out to be closed; it cannot if there is a body that it
-// cannot get a second time (transport.go, shouldRetryRequest).
+// send makes one request. The body cannot be rewound, which stops net/http from retrying when a
+// reused connection turns out to be closed (transport.go, shouldRetryRequest).
 func (t *httpTransport) send(ctx context.Context) outcome {
 	body := io.NopCloser(strings.NewReader("x"))
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.url, body)

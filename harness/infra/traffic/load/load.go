@@ -1,7 +1,7 @@
-// Package load is a client of the workload under test. It sends requests at a
-// constant rate, each when it is due and whatever became of the others. None that a
-// server may have processed is sent twice. It writes a record of all of them (package
-// traffic), and which weights istiod delivered and when.
+// Package load is an open-loop load generator for the workload under test. It sends requests at a
+// constant rate regardless of earlier results, and never resends one that a server may have
+// processed. It reports all results, and the route weights that istiod delivered, in the format of
+// package traffic.
 package load
 
 import (
@@ -17,9 +17,9 @@ import (
 
 // transport sends requests.
 type transport interface {
-	// ready returns when requests can be sent, or with why they cannot when ctx ends.
+	// ready waits until requests can be sent. If ctx ends first, it returns the reason.
 	ready(ctx context.Context) error
-	// send sends one request and waits for its answer until ctx ends.
+	// send sends one request and waits for the response until ctx ends.
 	send(ctx context.Context) outcome
 	close()
 }
@@ -31,9 +31,9 @@ func (c Config) transport() (transport, error) {
 	return newGRPC(c)
 }
 
-// Run sends requests and writes the record to out until the duration is over or
-// ctx ends; then it waits for the requests in flight and ends the record. It
-// fails if out cannot be written to, or if ctx ends before the first request.
+// Run sends requests and writes the results to out until the duration has passed or ctx ends. It
+// then waits for requests in flight and writes the summary. It fails if out is not writable or if
+// ctx ends before the first request.
 func Run(ctx context.Context, cfg Config, out io.Writer) error {
 	if err := cfg.check(); err != nil {
 		return err

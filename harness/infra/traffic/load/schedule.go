@@ -9,22 +9,21 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// schedule sends request k at start + k/rate, whatever became of the others: an
-// open loop. A request that cannot be sent in time is sent at once.
+// schedule is an open-loop scheduler: it sends request k at start + k/rate, regardless of earlier
+// results. An overdue request is sent immediately.
 type schedule struct {
 	cfg   Config
 	start time.Time
 	bins  *bins
-	// send sends one request and waits for its answer until the context ends.
+	// send sends one request and waits for the response until the context ends.
 	send func(context.Context) outcome
 
 	slots   chan struct{} // one for each request in flight
 	flights sync.WaitGroup
 }
 
-// run sends until ctx ends or the duration is over, and returns when all
-// requests have ended. What ctx holds is passed on to the requests, but they
-// end by their own time limit.
+// run sends requests until ctx ends or the duration has passed, then waits for them to finish.
+// Requests inherit the values of ctx but are canceled only by their own timeout.
 func (s *schedule) run(ctx context.Context) {
 	s.slots = make(chan struct{}, s.cfg.MaxInFlight)
 	requests := context.WithoutCancel(ctx)
@@ -55,14 +54,13 @@ func (s *schedule) run(ctx context.Context) {
 	}
 }
 
-// due is when a request is due, since the start.
+// due returns the scheduled time of request k, as an offset from the start.
 func (s *schedule) due(k int64) time.Duration {
 	return time.Duration(float64(k) * float64(time.Second) / s.cfg.Rate)
 }
 
-// wake is when there is something to do next: a request is due, a bin is over
-// or the end is reached. One nanosecond more, since due and over are what lies
-// before now.
+// nextWakeup returns the time of the next request, bin boundary or end of the run. It adds a
+// nanosecond because run handles only times strictly before now.
 func (s *schedule) wake(k int64, at time.Duration) time.Duration {
 	next := min(s.due(k), at-at%s.cfg.Bin+s.cfg.Bin)
 	if s.cfg.Duration > 0 {

@@ -25,28 +25,27 @@ import (
 const routeType = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
 
 const (
-	// istiod refuses clients that ask for a sign of life more often than every 15 s.
+	// istiod rejects clients that send keepalive pings more often than every 15 s.
 	keepaliveTime    = 30 * time.Second
 	keepaliveTimeout = 10 * time.Second
-	// Pauses between attempts to reach istiod. The first is short enough for a
-	// stream that was closed for its age to be back within a second.
+	// Backoff for reconnecting to istiod. The minimum is short enough that a stream closed at the
+	// maximum connection age is back within a second.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 5 * time.Second
 )
 
-// routes are weights in percent, by route and target. A target that left its
-// route stays, with weight 0.
+// routes holds weights in percent, by route and target. A target removed from its route stays, with
+// weight 0.
 type routes map[string]map[string]float64
 
-// watcher has a stream of its own from istiod and tells which weights it
-// delivers. The channel that sends requests has another one: that the watcher
-// got a weight is no proof that requests follow it.
+// routeWatcher reports the route weights that istiod delivers. It uses a separate xDS stream from
+// the channel that sends requests, so a reported weight does not prove that requests follow it.
 type watcher struct {
 	cfg   Config
 	emit  func(traffic.Line)
-	first chan struct{} // closed when there are weights
+	first chan struct{} // closed when the first weights arrive
 
-	known routes // nil before the first answer
+	known routes // nil before the first response
 }
 
 func newWatcher(cfg Config, emit func(traffic.Line)) *watcher {
@@ -65,14 +64,14 @@ func (w *watcher) run(ctx context.Context) {
 				w.emit(traffic.Line{Stream: &traffic.Stream{AtNS: time.Now().UnixNano(), Reason: text, Planned: strings.Contains(text, "max_age")}})
 			}
 		}
-		// Half of it at random, so that clients do not return all at once.
+		// Jitter keeps clients from reconnecting all at once.
 		_ = sleep(ctx, pause/2+rand.N(pause/2))
 		pause = min(2*pause, lastRetry)
 	}
 }
 
-// stream makes a connection and reads answers until it ends. worked says that
-// there was one.
+// stream connects and reads responses until the stream ends. worked reports whether any response
+// arrived.
 func (w *watcher) stream(ctx context.Context) (worked bool, err error) {
 	conn, err := grpc.NewClient("passthrough:///"+w.cfg.Istiod, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}))
@@ -90,7 +89,7 @@ func (w *watcher) stream(ctx context.Context) (worked bool, err error) {
 	}
 	for {
 		if err := ads.Send(ask); err != nil && !worked {
-			return worked, err // else what Recv says is better
+			return worked, err // on a working stream, Recv returns the more useful error
 		}
 		answer, err := ads.Recv()
 		if err != nil {
@@ -104,7 +103,7 @@ func (w *watcher) stream(ctx context.Context) (worked bool, err error) {
 	}
 }
 
-// request asks for the routes to the target alone.
+// request returns a discovery request for only the target's routes.
 func (w *watcher) request() (*discovery.DiscoveryRequest, error) {
 	id, about := w.cfg.node()
 	fields := map[string]any{}
@@ -125,8 +124,8 @@ func (w *watcher) request() (*discovery.DiscoveryRequest, error) {
 	}, nil
 }
 
-// answer emits what is new in an answer. An answer without routes leaves all as
-// it was, as it does for grpc.
+// handleResponse emits the weights that changed. As in gRPC, a response without routes changes
+// nothing.
 func (w *watcher) answer(a *discovery.DiscoveryResponse, at time.Time, begins bool) {
 	got, err := w.decode(a)
 	var changed routes
@@ -141,7 +140,7 @@ func (w *watcher) answer(a *discovery.DiscoveryResponse, at time.Time, begins bo
 	}
 }
 
-// learn remembers weights and returns those of the routes that changed.
+// update stores the weights and returns the routes that changed.
 func (w *watcher) learn(got routes) routes {
 	began := w.known == nil
 	changed := routes{}
@@ -167,7 +166,7 @@ func (w *watcher) learn(got routes) routes {
 	return changed
 }
 
-// errNoRoutes: an answer that does not have the target's routes.
+// errNoRoutes means that a response has no routes for the target.
 var errNoRoutes = errors.New("no routes to the target")
 
 // decode reads the weights of all routes to the target.
@@ -194,7 +193,7 @@ func (w *watcher) decode(a *discovery.DiscoveryResponse) (routes, error) {
 	return out, nil
 }
 
-// serves says whether a virtual host is that of a host, with or without a port.
+// serves reports whether a virtual host matches host, ignoring the port.
 func serves(v *route.VirtualHost, host string) bool {
 	for _, d := range v.Domains {
 		if name, _, _ := strings.Cut(d, ":"); d == "*" || name == host {
@@ -204,8 +203,8 @@ func serves(v *route.VirtualHost, host string) bool {
 	return false
 }
 
-// add takes the weights of routes that lead to clusters. Of routes with the same
-// name the first counts, as it is the first that is tried.
+// add stores the weights of the routes that point to clusters. Among routes with the same name the
+// first wins, because it is matched first.
 func (r routes) add(list []*route.Route) {
 	for _, x := range list {
 		if percent := weights(x.GetRoute()); len(percent) > 0 && r[x.Name] == nil {
@@ -214,7 +213,7 @@ func (r routes) add(list []*route.Route) {
 	}
 }
 
-// weights are the shares of an action's targets, in percent.
+// weights returns the share of each of the action's targets, in percent.
 func weights(action *route.RouteAction) map[string]float64 {
 	out := map[string]float64{}
 	if name := target(action.GetCluster()); name != "" {

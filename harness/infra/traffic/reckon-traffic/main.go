@@ -1,6 +1,6 @@
-// Command reckon-traffic is what drills need beside the cluster, in one program and
-// so one image: `serve` answers requests, `load` sends them, and `fleet` is proxies
-// that connect to istiod.
+// Command reckon-traffic bundles the traffic tools in one binary, so that drills need only one
+// image. `serve` runs the echo server, `load` sends requests, and `fleet` simulates proxies that
+// connect to istiod.
 package main
 
 import (
@@ -21,13 +21,12 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic/xdsfleet"
 )
 
-// maxProcs keeps the program small beside what is tested. Two, so that garbage
-// is collected while requests are sent.
+// maxProcs limits CPU use so that the program does not disturb the system under test. Two lets
+// garbage collection run while requests are sent.
 const maxProcs = 2
 
-// fleetGC is how much garbage a fleet may have, in percent of what lives: most of it
-// are connections, which are silent once they are there, so that its memory is what
-// they cost and little more.
+// fleetGC is the GOGC of the fleet command. Its heap is mostly idle connections, so a low value
+// keeps memory close to what they need.
 const fleetGC = 30
 
 const usage = `usage: reckon-traffic serve [-grpc ADDRESS] [-http ADDRESS]
@@ -66,7 +65,7 @@ func run(args []string, getenv func(string) string, stdin io.Reader, stdout, std
 	return 0
 }
 
-// usageError is the user's.
+// usageError marks an invalid command line or environment.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
@@ -102,7 +101,7 @@ func send(ctx context.Context, args []string, getenv func(string) string, stdout
 	return load.Run(ctx, cfg, stdout)
 }
 
-// connect is a fleet that is told by stdin which replicas are ready.
+// connect returns the fleet command, which reads the Ready replicas from stdin.
 func connect(stdin io.Reader) func(context.Context, []string, func(string) string, io.Writer, io.Writer) error {
 	return func(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) error {
 		cfg, err := xdsfleet.Parse(args, stderr)

@@ -13,40 +13,39 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Types of resources, in the order in which an Envoy asks for them.
+// xDS resource types, in the order in which Envoy requests them.
 const (
 	clusterType  = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
 	endpointType = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
 	listenerType = "type.googleapis.com/envoy.config.listener.v3.Listener"
 	routeType    = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
-	// syncType is answered by istiod with its name.
+	// syncType is a debug type whose response includes the istiod replica's name.
 	syncType = "istio.io/debug/syncz"
 )
 
-// answer is what a proxy reads of a DeltaDiscoveryResponse.
+// response holds the fields of a DeltaDiscoveryResponse that a proxy needs.
 type answer struct {
 	typ, nonce string
-	// replica is who answered, by its own account.
+	// replica is the name that the responding replica reported.
 	replica   string
 	resources []resource
 	removed   []string
 }
 
-// resource is what a proxy keeps of a resource. All proxies have nearly the same
-// ones, so each text is kept once.
+// resource is the part of an xDS resource that a proxy keeps. The strings are interned because all
+// proxies have nearly the same resources.
 type resource struct {
 	name, version unique.Handle[string]
-	// refs are the names of what it refers to, one a line: of a cluster its endpoints,
-	// of a listener its routes.
+	// refs lists the referenced resources, one name per line: a cluster's endpoints or a listener's
+	// routes.
 	refs unique.Handle[string]
 }
 
-// codec reads answers from the wire without a copy of what is in them: configuration
-// of a large mesh is most of what a fleet receives, and thousands of proxies connect
-// at once.
+// codec decodes responses without copying the resource bodies. These are most of what a fleet
+// receives in a large mesh, and thousands of proxies connect at once.
 type codec struct{}
 
-// Name is that of grpc's own codec: on the wire it is the same.
+// Name returns the name of gRPC's default codec, since the wire format is the same.
 func (codec) Name() string { return "proto" }
 
 func (codec) Marshal(v any) (mem.BufferSlice, error) {
@@ -100,7 +99,7 @@ func (a *answer) parse(raw []byte) error {
 		return err
 	}
 	a.resources = make([]resource, len(resources))
-	for i, raw := range resources { // only now is their type known for sure
+	for i, raw := range resources { // the type may follow the resources on the wire
 		if a.resources[i], err = parseResource(a.typ, raw); err != nil {
 			return err
 		}
@@ -108,8 +107,8 @@ func (a *answer) parse(raw []byte) error {
 	return nil
 }
 
-// replicaName reads istiod's account of itself (pilot/pkg/xds/xdsgen.go:38, istio
-// 1.31), in which ID is its POD_NAME. Another control plane's is its name.
+// replicaName extracts istiod's POD_NAME from the ID in its control plane identifier
+// (pilot/pkg/xds/xdsgen.go:38, istio 1.31). Other identifiers are returned unchanged.
 func replicaName(identifier []byte) string {
 	var instance struct{ ID string }
 	if json.Unmarshal(identifier, &instance) == nil && instance.ID != "" {
@@ -152,9 +151,9 @@ func referred(typ string, body []byte) ([]string, error) {
 	return nil, nil
 }
 
-// endpointsOf reads the name of a Cluster's endpoints, if they are delivered
-// (config/cluster/v3/cluster.pb.go: type 2 = EDS 3, eds_cluster_config 3 with
-// service_name 2, else its own name 1).
+// endpointsOf returns the EDS service name of a Cluster of type EDS. The field numbers are type 2
+// (EDS = 3), eds_cluster_config 3 with service_name 2, and name 1 as the fallback
+// (config/cluster/v3/cluster.pb.go).
 func endpointsOf(cluster []byte) ([]string, error) {
 	var name, service string
 	delivered := false
@@ -211,7 +210,7 @@ func routesOf(listener []byte) ([]string, error) {
 	return out, err
 }
 
-// only calls do with the values of one field.
+// only returns a field visitor that calls do only for field want.
 func only(want protowire.Number, do func([]byte) error) func(protowire.Number, []byte) error {
 	return func(n protowire.Number, value []byte) error {
 		if n != want {
@@ -221,7 +220,7 @@ func only(want protowire.Number, do func([]byte) error) func(protowire.Number, [
 	}
 }
 
-// anyValue is the message inside an Any, anyParts also its type.
+// anyValue returns the serialized message in a protobuf Any. anyParts also returns its type URL.
 func anyValue(raw []byte) ([]byte, error) {
 	_, value, err := anyParts(raw)
 	return value, err
@@ -242,7 +241,7 @@ func anyParts(raw []byte) (name string, value []byte, err error) {
 
 var errWire = errors.New("an answer that is no protobuf")
 
-// fields calls do with each field of a message that has a length.
+// fields calls do for each length-delimited field of a protobuf message.
 func fields(raw []byte, do func(protowire.Number, []byte) error) error {
 	return each(raw, func(n protowire.Number, value []byte, _ uint64) error {
 		if value == nil {
@@ -252,8 +251,8 @@ func fields(raw []byte, do func(protowire.Number, []byte) error) error {
 	})
 }
 
-// each calls do with each field of a message: with its bytes, which are not nil, or
-// with its number.
+// each calls do for each length-delimited field (with a non-nil value) and each varint field (with
+// its number) of a protobuf message.
 func each(raw []byte, do func(n protowire.Number, value []byte, number uint64) error) error {
 	for len(raw) > 0 {
 		n, typ, size := protowire.ConsumeTag(raw)

@@ -1,45 +1,38 @@
-// Package xdsfleet is thousands of proxies in one process, as sidecars are to
-// istiod: each has a stream of delta ADS on a TCP connection of its own, subscribes
-// in the order of an Envoy, acknowledges what it gets, and when its stream ends
-// makes a new connection to a replica chosen anew. Of what it is sent it keeps the
-// names and versions alone. What becomes of each connection is written as a record
-// (package traffic).
+// Package xdsfleet simulates thousands of Istio sidecars in one process. Each proxy has a delta ADS
+// stream on its own TCP connection, subscribes in Envoy's order, acknowledges responses, and
+// reconnects to a newly chosen replica when its stream ends. It keeps only the names and versions
+// of resources. Connection events are written in the format of package traffic.
 //
-// It is run as
+// Run it as
 //
 //	reckon-traffic fleet -proxies 862 -age 60s -grace 11s [flags]
 //
-// and ends with SIGTERM. Parse has the flags. Without -istiod each connection goes
-// to one of the replicas that are Ready, every one as likely as the others, which
-// is how kube-proxy chooses. The fleet begins when it is first told of any, in
-// lines of JSON on its standard input, and they may change at any time:
+// and stop it with SIGTERM. Parse lists the flags. Without -istiod, each connection picks a Ready
+// replica uniformly at random, as kube-proxy does. The fleet reads the Ready replicas from JSON
+// lines on standard input, at any time, and starts once there is one:
 //
 //	{"ready":["istiod-0=127.0.0.1:15010","istiod-1=127.0.0.1:15020"]}
 //
-// More proxies join, evenly over a time, with connections that are new and last as
-// long as istiod lets them, by
+// This line adds proxies evenly over a period. Their connections last until istiod closes them:
 //
 //	{"grow":100,"over":"30s"}
 //
-// Its input may end at any time; a line that is neither ends the fleet with an
-// error. With -istiod, which is the address of a Service, a connection's replica is
-// known only from its answers. istiod puts its name (POD_NAME) into no answer about
-// configuration, but into those to the type istio.io/debug/syncz
-// (pilot/pkg/xds/xdsgen.go:63, istio 1.31), which it gives to a client without a
-// certificate only with ENABLE_DEBUG_ENDPOINT_AUTH=false (statusgen.go:77). With
-// -identify the first request of each stream is for that; istiod lists no proxy of
-// a fleet in it, so that the answer is empty.
+// The input may end at any time. Any other line stops the fleet with an error.
 //
-// Standard output has lines of JSON (traffic.Line): one hello, when the first proxy
-// begins; connections, at least once a second, whenever something happened in
-// 100 ms; and one end. A proxy's events are begun, then connected, goaway where the
-// server asks it to leave, closed, and so on, or rejected for each attempt without
-// an answer, and left when the fleet ends. Whoever reads them with a traffic.Tap asks
-// Tap.Fleet how many have begun and how many are connected.
+// With -istiod, the address of a Service, only the responses can identify a connection's replica.
+// istiod includes its POD_NAME only in responses of type istio.io/debug/syncz
+// (pilot/pkg/xds/xdsgen.go:63, istio 1.31). It serves that type to clients without a certificate
+// only with ENABLE_DEBUG_ENDPOINT_AUTH=false (statusgen.go:77). With -identify, each stream
+// requests it first. istiod lists no simulated proxy there, so the response is empty.
 //
-// Thousands of proxies that begin at once keep a small machine busy for seconds, in
-// which they notice late what happens to them. The record says so where it was more
-// than 50 ms, and -over avoids it.
+// Standard output is JSON lines (traffic.Line): a hello when the first proxy starts, a batch of
+// connection events for each 100 ms that has any and at least once per second, and a final summary.
+// A proxy's events are "begun", then "connected", "goaway" and "closed" for each connection or
+// "rejected" for each failed attempt, and "left" at shutdown. traffic.OutputReader.FleetTotals
+// returns how many proxies have started and connected.
+//
+// Starting thousands of proxies at once can saturate a small machine for seconds and delay their
+// event times. The output reports delays above 50 ms; use -over to avoid them.
 package xdsfleet
 
 import (
@@ -54,41 +47,41 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// Config says which proxies there are and how they behave. Parse sets it from a
-// command line.
+// Config specifies the number and behavior of the proxies. Parse builds it from a command line.
 type Config struct {
 	// Client is the name in the recording.
 	Client string
-	// Proxies is how many begin, First the number of the first.
+	// Proxies is the initial number of proxies. First is the ID of the first one.
 	Proxies, First int
-	// Istiod is host:port of plaintext xDS; empty: that of a replica that is Ready.
+	// Istiod is the host:port of plaintext xDS. If empty, each connection picks a Ready replica.
 	Istiod string
-	// Identify asks each replica for its name.
+	// Identify makes each stream request the replica's name.
 	Identify bool
-	// Cohort is the version that the proxies say they have, by which istiod counts them.
+	// ProxyVersion is the version that the proxies report. istiod counts connections by it.
 	Cohort string
-	// Namespace is that of the proxies.
+	// Namespace is the namespace that the proxies report.
 	Namespace string
-	// Over is how long it takes until all have begun.
+	// Ramp is the time over which the proxies start.
 	Over time.Duration
-	// Together: the proxies end no connection. Otherwise each ends its first one after
-	// the rest of a life that began before, so that the fleet is as after a long time.
+	// Synchronized stops proxies from closing connections themselves. Without it, each closes its
+	// first connection after a random remaining lifetime, which staggers ages as in a long-running
+	// mesh.
 	Together bool
-	// Age and Grace are istiod's: the lives that the rests are drawn from last
-	// 0.9 to 1.1 of the age, and the grace if proxies wait to be cut off.
+	// Age and Grace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1 times Age,
+	// plus Grace unless CloseOnGoAway is set.
 	Age, Grace time.Duration
-	// CloseOnGoAway: proxies leave when they are asked to, instead of waiting until
-	// they are cut off as pilot-agent does.
+	// CloseOnGoAway makes proxies disconnect on GOAWAY. By default they wait for istiod to close
+	// the connection, as pilot-agent does.
 	CloseOnGoAway bool
-	// Seed is that of all randomness: rests of lives, choices of replicas, pauses.
+	// Seed seeds all randomness: lifetimes, replica choice and backoff.
 	Seed uint64
 }
 
-// mostProxies bounds the numbers of proxies, which are parts of their addresses.
+// maxProxies limits proxy IDs, which are encoded in their IP addresses.
 const mostProxies = 1 << 20
 
-// Parse reads the command line. Errors and usage go to usage; the error is
-// flag.ErrHelp if help was asked for.
+// Parse parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
+// help was requested.
 func Parse(args []string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("fleet", flag.ContinueOnError)
 	f.SetOutput(usage)
@@ -115,7 +108,7 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 	return c, c.check()
 }
 
-// check says all that is wrong, on one line.
+// check returns an error that lists all invalid settings on one line.
 func (c Config) check() error {
 	var wrong []string
 	need := func(ok bool, format string, args ...any) {
@@ -141,7 +134,7 @@ func (c Config) check() error {
 	return errors.New(strings.Join(wrong, "; "))
 }
 
-// settings is what the record says of them.
+// settings returns the configuration as reported in the Hello line.
 func (c Config) settings() traffic.FleetSettings {
 	return traffic.FleetSettings{
 		Proxies: c.Proxies, Cohort: c.Cohort, Istiod: c.Istiod, OverNS: c.Over.Nanoseconds(), Together: c.Together,

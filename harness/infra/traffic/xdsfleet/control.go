@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// order is one line of a fleet's input.
+// controlLine is one JSON line of the fleet's standard input.
 type order struct {
 	// Ready are the replicas that new connections may choose, as NAME=HOST:PORT.
 	Ready *[]string `json:"ready"`
-	// Grow is how many more proxies begin, evenly over a time.
+	// Grow is the number of proxies to add, evenly over the duration Over.
 	Grow int    `json:"grow"`
 	Over string `json:"over"`
 }
 
-// command is an order that makes sense.
+// command is a validated controlLine.
 type command struct {
 	ready    []replica
 	setReady bool
@@ -28,10 +28,10 @@ type command struct {
 	over     time.Duration
 }
 
-// replica is one that new connections may choose.
+// replica is a Ready istiod replica.
 type replica struct{ name, addr string }
 
-// parseOrder reads one line strictly: the fleet and who runs it are of one version.
+// parseCommand parses one line strictly, because the fleet and the runner are the same version.
 func parseOrder(raw []byte) (command, error) {
 	var o order
 	d := json.NewDecoder(bytes.NewReader(raw))
@@ -83,8 +83,8 @@ func parseReady(list []string) ([]replica, error) {
 	return out, nil
 }
 
-// readOrders hands commands on until the input ends, which is no error, or one is
-// wrong. take returns false if none is wanted any more.
+// readCommands passes each command to take until the input ends, a line is invalid, or take returns
+// false. EOF is not an error.
 func readOrders(from io.Reader, take func(command) bool) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 1<<20)

@@ -2,5 +2,5 @@
 
 package xdsfleet
 
-// enoughFiles: there is no such limit.
+// checkFileLimit always succeeds on platforms without RLIMIT_NOFILE.
 func enoughFiles(int) error { return nil }

@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// spareFiles is for all that is no connection, and for connections that are still
-// being closed while the next is made.
+// spareFiles reserves file descriptors for other uses, and for connections that are still closing
+// when the next one opens.
 const spareFiles = 100
 
-// enoughFiles is an error if the process may not have as many files as the proxies
-// need. Go has set the soft limit to the hard one already (os/rlimit.go, go1.26).
+// checkFileLimit returns an error if the open file limit is too low for the proxies. Go has already
+// raised the soft limit to the hard limit (os/rlimit.go, go1.26).
 func enoughFiles(proxies int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

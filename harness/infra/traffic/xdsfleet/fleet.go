@@ -13,22 +13,21 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// fleet are the proxies.
+// fleet runs all simulated proxies.
 type fleet struct {
 	cfg     Config
 	journal *journal
 	pick    Picker
-	ready   *readySet // nil if there is one address for all
-	next    int       // number of the next proxy
+	ready   *readySet // nil if all proxies use one address
+	next    int       // ID of the next proxy
 
 	proxies sync.WaitGroup
 }
 
-// Run keeps the proxies connected and writes the record to out until ctx ends; then
-// it closes all connections and ends the record. It fails if out cannot be written
-// to, if a line of control is wrong, if there are too few file descriptors, or if
-// ctx ends before the first proxy begins. What reads control may outlive it, until
-// control ends.
+// Run keeps the proxies connected and writes their events to out until ctx ends. It then closes all
+// connections and writes the summary. It fails if out is not writable, a control line is invalid,
+// the file limit is too low, or ctx ends before the first proxy starts. The goroutine that reads
+// control may outlive Run until control reaches EOF.
 func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) error {
 	if err := cfg.check(); err != nil {
 		return err
@@ -62,7 +61,7 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 	return err
 }
 
-// failure ends a fleet.
+// fatalError is a cancellation cause that makes Run fail.
 type failure struct{ error }
 
 func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.Line)) error {
@@ -112,7 +111,7 @@ func (f *fleet) awaitReady(ctx context.Context, commands <-chan command) error {
 	}
 }
 
-// obey does what it is told until ctx ends.
+// runCommands executes commands until ctx ends.
 func (f *fleet) obey(ctx context.Context, commands <-chan command) error {
 	for {
 		select {
@@ -148,8 +147,8 @@ func (f *fleet) do(ctx context.Context, c command) error {
 	return nil
 }
 
-// begin lets proxies begin, evenly over a time. With rests they are as after a long
-// time. It does not wait for them.
+// startProxies starts n proxies evenly over a period, without waiting for them. If staggered is
+// true, each closes its first connection after a random remaining lifetime.
 func (f *fleet) begin(ctx context.Context, n int, over time.Duration, rests bool) {
 	first, start := f.next, time.Now()
 	f.next += n
@@ -165,7 +164,7 @@ func (f *fleet) begin(ctx context.Context, n int, over time.Duration, rests bool
 	})
 }
 
-// proxy makes one with randomness of its own.
+// proxy returns a new proxy with its own random source.
 func (f *fleet) proxy(number int, rests bool) *proxy {
 	p := &proxy{
 		cfg: &f.cfg, journal: f.journal, pick: f.pick, number: number,

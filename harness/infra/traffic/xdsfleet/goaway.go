@@ -2,8 +2,8 @@ package xdsfleet
 
 import "net"
 
-// watchedConn is a connection that tells of the server's first word, and of its GOAWAY, of
-// which grpc-go says only that the channel is idle, as it says of a connection that broke.
+// watchedConn reports the server's first bytes and its GOAWAY frames. grpc-go shows a GOAWAY only
+// as an idle channel, the same as a broken connection.
 type watchedConn struct {
 	net.Conn
 	frames   frames
@@ -22,11 +22,11 @@ func (c *watchedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// frames follows a stream of HTTP/2 frames (RFC 9113, section 4.1: three bytes of
-// length, the type, flags, four bytes of a stream's number, and then the payload).
+// frameScanner tracks HTTP/2 frame boundaries. A frame is three bytes of length, the type, the
+// flags, four bytes of stream ID, and the payload (RFC 9113, section 4.1).
 type frames struct {
 	head []byte
-	skip int // of the payload
+	skip int // payload bytes left to skip
 }
 
 const (
@@ -34,7 +34,7 @@ const (
 	goAwayType = 7
 )
 
-// read takes the bytes that come next and says whether a GOAWAY begins in them.
+// read consumes the next bytes and reports whether they complete a GOAWAY frame header.
 func (f *frames) read(p []byte) bool {
 	found := false
 	for len(p) > 0 {

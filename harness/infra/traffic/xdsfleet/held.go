@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// held are the resources of one type that a proxy has, in the order of their names.
+// resourceSet holds a proxy's resources of one type, sorted by name.
 type held []resource
 
-// with are the resources after an answer.
+// apply returns the set after a response's additions and removals.
 func (h held) with(a *answer) held {
 	if len(a.resources) == 0 && len(a.removed) == 0 {
 		return h
@@ -18,7 +18,7 @@ func (h held) with(a *answer) held {
 	for _, name := range a.removed {
 		gone[name] = true
 	}
-	for _, r := range a.resources { // what is there anew replaces what was there
+	for _, r := range a.resources { // new versions replace old ones
 		gone[r.name.Value()] = true
 	}
 	out := make(held, 0, len(h)+len(a.resources))
@@ -32,7 +32,7 @@ func (h held) with(a *answer) held {
 	return slices.Clip(slices.CompactFunc(out, func(a, b resource) bool { return a.name == b.name }))
 }
 
-// versions are what a proxy says on a new stream that it has.
+// versions returns the initial_resource_versions for a new stream.
 func (h held) versions() map[string]string {
 	if len(h) == 0 {
 		return nil
@@ -44,7 +44,7 @@ func (h held) versions() map[string]string {
 	return out
 }
 
-// refs are the names of all that the resources refer to, sorted.
+// refs returns the sorted names of all referenced resources.
 func (h held) refs() []string {
 	var out []string
 	for _, r := range h {
@@ -56,7 +56,7 @@ func (h held) refs() []string {
 	return slices.Compact(out)
 }
 
-// difference is what is in a and not in b; both are sorted.
+// difference returns the elements of a that are not in b. Both must be sorted.
 func difference(a, b []string) []string {
 	var out []string
 	for _, x := range a {

@@ -10,20 +10,19 @@ import (
 )
 
 const (
-	// tick is how often events are written. How late a tick comes is how late an
-	// event may have been noticed.
+	// tick is how often events are written. A tick's delay shows how late events may have been
+	// noticed.
 	tick = 100 * time.Millisecond
-	// tardy is worth a line of its own.
+	// maxTickDelay is the delay above which a tick is reported even without events.
 	tardy = tick / 2
-	// quiet is the most time between two lines.
+	// maxLineInterval is the longest time between two lines.
 	quiet = time.Second
-	// most is how many events a line has at most: each has less than 500 bytes, and a
-	// line has to stay below 1 MiB.
+	// maxEventsPerLine keeps a line below 1 MiB. Each event is under 500 bytes.
 	most = 1000
 )
 
-// journal collects events. Their times are those at which they were told of, on
-// one monotonic clock, so that they are in order.
+// journal collects connection events. It timestamps them on arrival with one monotonic clock, so
+// they are in order.
 type journal struct {
 	put   func(traffic.Line)
 	start time.Time
@@ -31,17 +30,17 @@ type journal struct {
 	mu     sync.Mutex
 	events []recording.Connection
 	totals traffic.FleetTotals
-	edgeNS int64 // where the next line begins
+	edgeNS int64 // start of the next line's interval
 }
 
 func newJournal(start time.Time, put func(traffic.Line)) *journal {
 	return &journal{put: put, start: start, edgeNS: start.UnixNano()}
 }
 
-// nowNS is since the Unix epoch.
+// nowNS returns the current time in nanoseconds since the Unix epoch.
 func (j *journal) nowNS() int64 { return j.start.UnixNano() + time.Since(j.start).Nanoseconds() }
 
-// add takes an event of a connection as of now, and returns when that is.
+// add records an event of the connection at the current time and returns that time.
 func (j *journal) add(e recording.Connection, of connection) int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -75,11 +74,12 @@ func (j *journal) run(ctx context.Context) {
 		}
 		late := time.Since(due)
 		j.write(late, false)
-		due = due.Add(late.Truncate(tick)) // what was missed is not made up for
+		due = due.Add(late.Truncate(tick)) // skip missed ticks
 	}
 }
 
-// write writes what happened since the last line, if anything did or it is time.
+// write writes the events since the last line. Without events it writes a line only if the tick was
+// late, maxLineInterval has passed, or always is set.
 func (j *journal) write(late time.Duration, always bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -104,7 +104,7 @@ func (j *journal) line(events []recording.Connection, toNS int64, late time.Dura
 	j.edgeNS = toNS
 }
 
-// end writes the rest and the totals.
+// end writes the remaining events and the summary.
 func (j *journal) end() {
 	j.write(0, true)
 	j.mu.Lock()

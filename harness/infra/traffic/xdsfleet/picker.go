@@ -5,19 +5,19 @@ import (
 	"sync/atomic"
 )
 
-// Picker chooses where a new connection goes. ok is false if it has nowhere to go;
-// the name is empty where only the connection's answers can tell.
+// Picker chooses the replica for a new connection. ok is false if none is available. name is empty
+// if only the responses can identify the replica.
 type Picker interface {
 	Pick(random *rand.Rand) (name, addr string, ok bool)
 }
 
-// service is one address, behind which others choose.
+// service is a Picker for a Service address, where kube-proxy chooses the replica.
 type service string
 
 func (s service) Pick(*rand.Rand) (name, addr string, ok bool) { return "", string(s), true }
 
-// readySet chooses evenly among the replicas that are Ready now, as kube-proxy
-// does with iptables or nftables.
+// readySet picks a Ready replica uniformly at random, as kube-proxy does in iptables and nftables
+// mode.
 type readySet struct{ now atomic.Pointer[[]replica] }
 
 func (r *readySet) set(ready []replica) { r.now.Store(&ready) }

@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// proxy is one sidecar.
+// proxy is one simulated sidecar.
 type proxy struct {
 	cfg     *Config
 	journal *journal
@@ -26,27 +26,27 @@ type proxy struct {
 	number  int
 	random  *rand.Rand
 	pauses  pauses
-	// rest is after how long it ends its first connection itself, 0 for never.
+	// firstLifetime is the age at which the proxy closes its first connection, or 0 for never.
 	rest time.Duration
-	// config is what it has, and keeps from one stream to the next.
+	// config holds the proxy's xDS resources, which survive reconnects.
 	config config
 
-	mu   sync.Mutex // the end of a stream and the GOAWAY are noticed by two goroutines
+	mu   sync.Mutex // guards conn; stream end and GOAWAY arrive on different goroutines
 	conn connection
 }
 
-// connection is the one that a proxy has now.
+// connection is the state of a proxy's current connection.
 type connection struct {
 	of         *stream
 	triedNS    int64 // when the attempt began
-	acceptedNS int64 // when the server first spoke; 0 if it has not
-	sinceNS    int64 // 0 if it has none
+	acceptedNS int64 // when the server's first bytes arrived, or 0
+	sinceNS    int64 // when the first response arrived, or 0
 	replica    string
-	asked      bool // to leave
-	told       bool // of that
+	asked      bool
+	told       bool
 }
 
-// Why a proxy ends a connection itself.
+// Reasons why a proxy closes its own connection.
 var (
 	errRest  = errors.New("the rest of its life is over")
 	errAsked = errors.New("it was asked to leave")
@@ -54,8 +54,8 @@ var (
 
 func (p *proxy) name() string { return fmt.Sprintf("proxy-%05d", p.number) }
 
-// node is what it tells istiod that it is: the four parts of an id, and the metadata
-// without which istiod takes no sidecar (pilot/pkg/model/context.go).
+// node returns the proxy's xDS identity: a four-part ID and the metadata that istiod requires of a
+// sidecar (pilot/pkg/model/context.go).
 func (p *proxy) node() (*core.Node, error) {
 	n := p.number + 1
 	ip := netip.AddrFrom4([4]byte{10, 128 | byte(n>>16), byte(n >> 8), byte(n)}).String()
@@ -71,7 +71,7 @@ func (p *proxy) node() (*core.Node, error) {
 	return &core.Node{Id: id, Cluster: name, Metadata: metadata}, nil
 }
 
-// run keeps a connection until ctx ends.
+// run keeps the proxy connected until ctx ends.
 func (p *proxy) run(ctx context.Context) {
 	p.tell(recording.Begun, "", nil)
 	for ctx.Err() == nil {
@@ -81,7 +81,7 @@ func (p *proxy) run(ctx context.Context) {
 	p.tell(recording.Left, "", nil)
 }
 
-// attempt makes a connection, if it can, and returns when it has ended.
+// attempt tries to connect once and returns when that connection has ended.
 func (p *proxy) attempt(ctx context.Context) {
 	name, addr, ok := p.pick.Pick(p.random)
 	if !ok {
@@ -96,7 +96,7 @@ func (p *proxy) attempt(ctx context.Context) {
 	p.mu.Unlock()
 	err := s.run(ours, addr)
 	switch cause := context.Cause(ours); {
-	case ctx.Err() != nil: // it leaves
+	case ctx.Err() != nil: // the proxy is shutting down
 	case errors.Is(cause, errRest), errors.Is(cause, errAsked):
 		p.tell(recording.Closed, name, cause)
 	case s.worked:
@@ -106,8 +106,8 @@ func (p *proxy) attempt(ctx context.Context) {
 	}
 }
 
-// tell adds an event to the record. picked is the replica that was chosen, for a
-// connection that never got an answer.
+// record adds an event to the journal and resets the connection state. picked names the replica of
+// an attempt that got no response.
 func (p *proxy) tell(event recording.ConnectionEvent, picked string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +125,7 @@ func (p *proxy) tell(event recording.ConnectionEvent, picked string, err error) 
 	p.conn = connection{}
 }
 
-// accepted takes the first word of a server, which it says before it reads any.
+// accepted notes the arrival of the server's first bytes, which it sends before reading anything.
 func (p *proxy) accepted(of *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -134,7 +134,7 @@ func (p *proxy) accepted(of *stream) {
 	}
 }
 
-// connected takes the first answer of a stream.
+// connected records that the stream's first response arrived.
 func (p *proxy) connected(replica string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -143,8 +143,8 @@ func (p *proxy) connected(replica string) {
 	p.goingAway()
 }
 
-// askedToLeave takes a GOAWAY to a stream. Where that comes before the first answer
-// it is told of after it, and where the stream has ended it is none.
+// handleGoAway handles a GOAWAY on a stream. One that precedes the first response is recorded after
+// it, and one for a finished stream is ignored.
 func (p *proxy) askedToLeave(of *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -163,7 +163,7 @@ func (p *proxy) goingAway() {
 	p.journal.add(recording.Connection{Event: recording.GoAway, Proxy: p.name(), Replica: p.conn.replica}, p.conn)
 }
 
-// cut bounds an error's text, so that lines stay short.
+// truncate shortens an error text to keep output lines small.
 func cut(text string) string {
 	const most = 200
 	if len(text) > most {
@@ -182,7 +182,7 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// dial connects as pilot-agent does, with 5 s for it.
+// dial connects with pilot-agent's 5 s timeout.
 func (p *proxy) dial(ctx context.Context, addr string, accepted, goAway func()) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -14,36 +14,36 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Settings of pilot-agent's connections (istio's pkg/istio-agent/xds_proxy.go and
-// pkg/keepalive/options.go). istiod refuses clients that ask for a sign of life more
-// often than every 15 s.
+// Connection settings of pilot-agent (istio's pkg/istio-agent/xds_proxy.go and
+// pkg/keepalive/options.go). istiod rejects clients that send keepalive pings more often than every
+// 15 s.
 const (
 	dialTimeout      = 5 * time.Second
 	keepaliveTime    = 30 * time.Second
 	keepaliveTimeout = 10 * time.Second
-	// readBuffer and writeBuffer are small: what waits in them is there thousands of
-	// times, and all but a few connections are silent.
+	// readBuffer and writeBuffer are small because there are thousands of connections and most are
+	// idle.
 	readBuffer  = 4 << 10
 	writeBuffer = 4 << 10
 )
 
-// config is what a proxy has, by type.
+// resourcesByType holds a proxy's xDS resources by type URL.
 type config map[string]held
 
-// stream is one stream of a proxy, on a connection of its own.
+// stream is one ADS stream of a proxy, on its own connection.
 type stream struct {
 	*proxy
-	// end ends it from this side.
+	// end closes the stream from the proxy's side.
 	end    context.CancelCauseFunc
-	picked string // the replica, where it is known before it answers
-	worked bool   // there was an answer
+	picked string // replica name, if known before the first response
+	worked bool   // a response has arrived
 
 	ads grpc.ClientStream
-	// asked is true of the types that were asked for on this stream.
+	// subscribed holds the types requested on this stream.
 	asked map[string]bool
 }
 
-// run returns when the stream has ended, and why.
+// run runs the stream and returns the error that ended it.
 func (s *stream) run(ctx context.Context, addr string) error {
 	conn, err := grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -75,15 +75,15 @@ func (s *stream) run(ctx context.Context, addr string) error {
 	}
 }
 
-// begin asks for all that the proxy knows to ask for: at first for clusters alone,
-// later for everything it had, in the same order.
+// begin sends the initial requests: only clusters on the first connection, and all known types in
+// Envoy's order on a reconnect.
 func (s *stream) begin() error {
 	node, err := s.node()
 	if err != nil {
 		return err
 	}
 	s.asked = map[string]bool{}
-	first := &discovery.DeltaDiscoveryRequest{Node: node, TypeUrl: syncType} // only the first has the node
+	first := &discovery.DeltaDiscoveryRequest{Node: node, TypeUrl: syncType} // only the first request carries the node
 	if s.cfg.Identify {
 		if err := s.send(first); err != nil {
 			return err
@@ -100,14 +100,14 @@ func (s *stream) begin() error {
 	return s.askOnce(endpointType, listenerType, routeType)
 }
 
-// subscribe makes a request the first one for a type.
+// subscribe fills in r as the initial request for a type.
 func (s *stream) subscribe(r *discovery.DeltaDiscoveryRequest, typ string, names []string) {
 	r.TypeUrl, r.ResourceNamesSubscribe, r.InitialResourceVersions = typ, names, s.config[typ].versions()
 	s.asked[typ] = true
 }
 
-// askOnce asks for types that were not asked for on this stream. Of endpoints and
-// routes the names must be known.
+// subscribeOnce subscribes to each type that this stream has not requested yet. It skips endpoints
+// and routes while their names are unknown.
 func (s *stream) askOnce(types ...string) error {
 	for _, typ := range types {
 		names, wildcard := s.wanted(typ)
@@ -123,7 +123,7 @@ func (s *stream) askOnce(types ...string) error {
 	return nil
 }
 
-// wanted are the names that a proxy asks for, unless it asks for all.
+// desiredNames returns the resource names to subscribe to, or all = true for a wildcard type.
 func (s *stream) wanted(typ string) (names []string, all bool) {
 	switch typ {
 	case endpointType:
@@ -134,7 +134,8 @@ func (s *stream) wanted(typ string) (names []string, all bool) {
 	return nil, true
 }
 
-// send returns why the stream ended, if it has: of that a Send says nothing.
+// send sends a request. If the stream has ended it returns the status from RecvMsg, because SendMsg
+// reports only io.EOF.
 func (s *stream) send(r *discovery.DeltaDiscoveryRequest) error {
 	err := s.ads.SendMsg(r)
 	if !errors.Is(err, io.EOF) {
@@ -147,7 +148,7 @@ func (s *stream) send(r *discovery.DeltaDiscoveryRequest) error {
 	}
 }
 
-// receive waits for an answer, takes it and acknowledges it.
+// receive waits for a response, acknowledges it and applies it.
 func (s *stream) receive() error {
 	var a answer
 	if err := s.ads.RecvMsg(&a); err != nil {
@@ -165,7 +166,7 @@ func (s *stream) receive() error {
 	return s.take(&a)
 }
 
-// begins: the first answer is there, so istiod has admitted the stream.
+// handleFirstResponse records that istiod has admitted the stream.
 func (s *stream) begins(a *answer) {
 	s.worked = true
 	s.pauses.reset()
@@ -180,8 +181,8 @@ func (s *stream) begins(a *answer) {
 	}
 }
 
-// take keeps what an answer says and asks for what follows from it: endpoints of
-// clusters, then listeners, then their routes.
+// apply stores a response's resources and subscribes to what follows: the clusters' endpoints, then
+// listeners, then their routes.
 func (s *stream) take(a *answer) error {
 	before, _ := s.wanted(follows(a.typ))
 	s.config[a.typ] = s.config[a.typ].with(a)
@@ -205,7 +206,7 @@ func (s *stream) take(a *answer) error {
 	return nil
 }
 
-// follows is the type whose names come from resources of a type.
+// dependentType returns the type that resources of typ refer to, or "".
 func follows(typ string) string {
 	switch typ {
 	case clusterType:
@@ -216,7 +217,7 @@ func follows(typ string) string {
 	return ""
 }
 
-// change asks for the names that are new, and no more for those that are not there.
+// updateSubscription subscribes to new names and unsubscribes from removed ones.
 func (s *stream) change(typ string, before []string) error {
 	now, _ := s.wanted(typ)
 	r := &discovery.DeltaDiscoveryRequest{
@@ -231,7 +232,7 @@ func (s *stream) change(typ string, before []string) error {
 	return s.send(r)
 }
 
-// goAway is called when the server asks the proxy to leave.
+// goAway is called when the server sends GOAWAY.
 func (s *stream) goAway() {
 	s.askedToLeave(s)
 	if s.cfg.CloseOnGoAway {

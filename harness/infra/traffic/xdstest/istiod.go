@@ -23,21 +23,20 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// syncType is answered with the replica's name.
+// syncType is the debug type whose response includes the replica's name.
 const syncType = "istio.io/debug/syncz"
 
-// Mesh is what a replica delivers to sidecars: names of Services, for each of which
-// there is a cluster with endpoints and a listener with a route. "BlackHoleCluster",
-// which has no endpoints, is always there.
+// Mesh lists the Services that the fake istiod delivers. Each gets a cluster with endpoints and a
+// listener with a route. "BlackHoleCluster", which has no endpoints, is always included.
 type Mesh []string
 
-// Istiod is one replica of istiod as sidecars see it: delta ADS with names, versions
-// and nonces, connections that are ended for their age, streams that are refused.
+// Istiod is a fake istiod replica for sidecars. It serves delta ADS with names, versions and
+// nonces, enforces a maximum connection age, and can reject streams.
 type Istiod struct {
 	discovery.UnimplementedAggregatedDiscoveryServiceServer
-	// Name is what the replica says it is, to those that ask.
+	// Name is the name that the replica reports in syncz responses.
 	Name string
-	// Refuse refuses new streams that it returns an error for.
+	// RejectStream, if set, rejects a new stream by returning an error.
 	Refuse func() error
 
 	mu       sync.Mutex
@@ -50,13 +49,13 @@ type Istiod struct {
 	grpc *grpc.Server
 }
 
-// NewIstiod serves a mesh once it is started.
+// NewIstiod returns a fake istiod that serves mesh after Start.
 func NewIstiod(name string, mesh Mesh) *Istiod {
 	return &Istiod{Name: name, mesh: mesh, version: 1, changed: make(chan struct{})}
 }
 
-// Start serves on a listener until Stop. Connections older than age, give or take a
-// tenth, are asked to leave, and cut off a grace and a second later; age 0 is never.
+// Start serves on a listener until Stop. A connection gets GOAWAY at age ± 10 % and is closed after
+// grace plus one second. An age of 0 disables this.
 func (i *Istiod) Start(on net.Listener, age, grace time.Duration) {
 	var opts []grpc.ServerOption
 	if age > 0 {
@@ -67,13 +66,13 @@ func (i *Istiod) Start(on net.Listener, age, grace time.Duration) {
 	go func(server *grpc.Server) { _ = server.Serve(on) }(i.grpc) // ended by Stop
 }
 
-// Stop cuts all streams and closes the listener, as a process that is killed.
+// Stop closes the listener and all streams immediately, like a killed process.
 func (i *Istiod) Stop() { i.grpc.Stop() }
 
-// Drain asks all to leave and serves them on until they have.
+// Drain sends GOAWAY to all clients and serves them until they disconnect.
 func (i *Istiod) Drain() { i.grpc.GracefulStop() }
 
-// Push delivers another mesh.
+// Push replaces the mesh and pushes it to all streams.
 func (i *Istiod) Push(mesh Mesh) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -83,31 +82,30 @@ func (i *Istiod) Push(mesh Mesh) {
 	i.changed = make(chan struct{})
 }
 
-// Open is how many streams there are.
+// OpenStreams returns the number of open streams.
 func (i *Istiod) Open() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.streams
 }
 
-// Requests are all that were received, in order.
+// Requests returns all received requests, in order.
 func (i *Istiod) Requests() []*discovery.DeltaDiscoveryRequest {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return slices.Clone(i.requests)
 }
 
-// sidecar is one stream.
+// sidecar is the server-side state of one stream.
 type sidecar struct {
 	*Istiod
 	ads discovery.AggregatedDiscoveryService_DeltaAggregatedResourcesServer
-	// names are those that were asked for or delivered, by type.
+	// names holds the subscribed or delivered resource names, by type.
 	names map[string]map[string]bool
 	nonce int
 }
 
-// DeltaAggregatedResources answers requests and, when the mesh changes, delivers
-// what changed for it.
+// DeltaAggregatedResources responds to requests and pushes updates when the mesh changes.
 func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryService_DeltaAggregatedResourcesServer) error {
 	if i.Refuse != nil {
 		if err := i.Refuse(); err != nil {
@@ -193,7 +191,7 @@ func (s *sidecar) answer(r *discovery.DeltaDiscoveryRequest) error {
 
 func wildcard(typ string) bool { return typ == clusterType || typ == listenerType }
 
-// all delivers all resources of a type, and takes back those that are no more.
+// sendAll sends all resources of a type and removes those that no longer exist.
 func (s *sidecar) all(typ string) error {
 	mesh, _, _ := s.current()
 	names := mesh.names(typ)
@@ -240,7 +238,7 @@ func (s *sidecar) send(typ string, names, removed []string) error {
 	_, version, _ := s.current()
 	s.nonce++
 	out := &discovery.DeltaDiscoveryResponse{TypeUrl: typ, Nonce: fmt.Sprint(version, "/", s.nonce), SystemVersionInfo: fmt.Sprint(version), RemovedResources: removed}
-	if typ == syncType { // as istiod, which says who it is to nobody else
+	if typ == syncType { // like istiod, identify the replica only for this type
 		id, err := json.Marshal(map[string]any{"Component": "istiod", "ID": s.Name, "Info": map[string]string{"version": "1.31"}})
 		if err != nil {
 			return err
@@ -253,7 +251,7 @@ func (s *sidecar) send(typ string, names, removed []string) error {
 	return s.ads.Send(out)
 }
 
-// names are those of the resources of a type that is delivered whole.
+// names returns the resource names of a wildcard type.
 func (m Mesh) names(typ string) []string {
 	var out []string
 	for _, service := range m {

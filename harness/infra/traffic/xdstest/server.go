@@ -1,6 +1,6 @@
-// Package xdstest is a control plane for tests of clients: it speaks state of
-// the world xDS as istiod does to proxyless gRPC (names of resources, one
-// listener, routes and clusters for a Service), from a state that the test sets.
+// Package xdstest provides fake control planes for testing xDS clients. Server serves
+// state-of-the-world xDS for one Service, as istiod does for proxyless gRPC. Istiod serves delta
+// xDS to sidecars.
 package xdstest
 
 import (
@@ -44,16 +44,17 @@ type State struct {
 	Endpoints map[string][]string
 }
 
-// Route is one route; the first that matches counts.
+// Route is one route. The first matching route wins.
 type Route struct {
 	Name string
-	// Never: it has a match that no request has. It keeps the clusters known.
+	// NeverMatches gives the route a match that no request meets, so it only keeps its clusters
+	// known to the client.
 	Never bool
-	// Weights by subset; "" is the Service itself.
+	// Weights holds the weight of each subset. "" is the Service itself.
 	Weights map[string]uint32
 }
 
-// Server is the control plane.
+// Server is a fake control plane for proxyless gRPC clients.
 type Server struct {
 	discovery.UnimplementedAggregatedDiscoveryServiceServer
 	host, port string
@@ -66,12 +67,12 @@ type Server struct {
 	streams int
 }
 
-// New serves a Service, e.g. app.demo.svc.cluster.local and 8080.
+// New returns a Server for one Service, such as app.demo.svc.cluster.local on port 8080.
 func New(host, port string, state State) *Server {
 	return &Server{host: host, port: port, state: state, version: 1, changed: make(chan struct{})}
 }
 
-// Set delivers another state.
+// Set replaces the state and pushes it to all streams.
 func (s *Server) Set(state State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,7 +97,7 @@ func (s *Server) Start(on net.Listener, maxAge time.Duration) {
 // Stop cuts all streams and closes the listener.
 func (s *Server) Stop() { s.grpc.Stop() }
 
-// Streams is how many streams there ever were.
+// Streams returns the total number of streams opened.
 func (s *Server) Streams() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,7 +110,7 @@ func (s *Server) current() (State, int, <-chan struct{}) {
 	return s.state, s.version, s.changed
 }
 
-// received are the requests of a stream until it ends.
+// received returns a channel of a stream's requests, which is closed when the stream ends.
 func received[T any](ctx context.Context, recv func() (T, error)) <-chan T {
 	requests := make(chan T)
 	go func() {
@@ -129,8 +130,8 @@ func received[T any](ctx context.Context, recv func() (T, error)) <-chan T {
 	return requests
 }
 
-// StreamAggregatedResources answers what is asked for the first time or with
-// other names, and everything that was asked for when the state changes.
+// StreamAggregatedResources responds to new or changed subscriptions, and resends all subscribed
+// resources when the state changes.
 func (s *Server) StreamAggregatedResources(ads discovery.AggregatedDiscoveryService_StreamAggregatedResourcesServer) error {
 	s.mu.Lock()
 	s.streams++
@@ -229,7 +230,7 @@ func (s *Server) routes(state State) *route.RouteConfiguration {
 		}
 		weighted := &route.WeightedCluster{}
 		for subset, weight := range r.Weights {
-			if weight > 0 { // as istiod
+			if weight > 0 { // istiod omits zero weights
 				weighted.Clusters = append(weighted.Clusters, &route.WeightedCluster_ClusterWeight{
 					Name: s.cluster(subset), Weight: wrapperspb.UInt32(weight),
 				})
