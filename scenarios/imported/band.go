@@ -13,19 +13,20 @@ import (
 )
 
 const (
-	// rare is how many standard deviations none of the thousands of readings of a day is off by chance.
+	// maxSigmas is the tolerance in standard deviations. It is wide enough that none of a day's
+	// thousands of samples exceeds it by chance.
 	rare = 6
-	// runs of the model tell a mean and a standard deviation.
+	// simulationRuns is enough to estimate a mean and a standard deviation.
 	runs = 100
 )
 
-// A bound is between what the CoV must be at a reading, as ratios.
+// covBound is the allowed range of the CoV at one sample time, as a ratio.
 type bound struct {
 	at        time.Duration
 	low, high float64
 }
 
-// banded holds the CoV against bounds.
+// covBandCheck checks that the observed CoV stays within its bounds.
 type banded struct {
 	predicted string
 	bounds    func(*series.Set) ([]bound, error)
@@ -59,10 +60,11 @@ func (b banded) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// byChance is the greatest CoV of connections that chose evenly.
+// maxRandomCoV returns the highest CoV that uniformly random replica choice explains.
 func byChance(f connmodel.Fleet) float64 { return f.Floor() + rare*f.FloorSpread() }
 
-// chance bounds the readings at which nothing but chance is left.
+// steadyStateBounds returns the bounds for the samples at which only random imbalance should
+// remain.
 func (f *Fleet) chance(set *series.Set) ([]bound, error) {
 	connected, err := set.Get(series.ConnectedName)
 	if err != nil {
@@ -76,8 +78,8 @@ func (f *Fleet) chance(set *series.Set) ([]bound, error) {
 	return out, nil
 }
 
-// course bounds all readings by the model's runs in which replicas went and came as early and as
-// late as they can have, and in between.
+// simulatedBounds returns bounds for all samples from the connection model. The exact times of
+// replica changes are unknown, so it simulates the earliest, the latest and some in between.
 func (f *Fleet) course(*series.Set) ([]bound, error) {
 	out := make([]bound, len(f.Readings))
 	for i, at := range f.Readings {
@@ -97,11 +99,12 @@ func (f *Fleet) course(*series.Set) ([]bound, error) {
 	return out, nil
 }
 
-// A moment is when something happened that shows first at a reading.
+// eventTimeEstimate estimates the time of an event that first shows in the given sample.
 type moment func(reading int) time.Duration
 
-// moments are those of what some replicas did. A pod's sample is up to a step older than its
-// reading, it is read before it is Ready, and proxies may take as long to notice that it is gone.
+// eventTimeEstimates returns the candidate times for the replica changes selected by did. They
+// extend one scrape interval either way: a pod's sample can be that old, a pod is scraped before it
+// is Ready, and proxies can take that long to notice that it is gone.
 func (f *Fleet) moments(did func(Replica) bool) []moment {
 	if !slices.ContainsFunc(f.Replicas, did) {
 		return []moment{nil}

@@ -12,43 +12,45 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// A Fleet is istiod as its gauges of connections tell it. Samples are those of each replica, by
-// series.ConnectionsToName, and series.CoVName, MaxMeanName and ConnectedName of all.
+// GaugeData summarizes imported istiod connection gauges. The recording holds the samples:
+// series.ConnectionsToName per replica, and series.CoVName, MaxOverMeanName and ConnectedName
+// overall.
 type Fleet struct {
-	// ConnectionAge and RequestLimit are istiod's settings, 0 where nobody said.
+	// ConnectionAge and RequestLimit are istiod's settings, or 0 if the user did not specify them.
 	ConnectionAge scenario.Duration `json:"connectionAge"`
 	RequestLimit  float64           `json:"requestLimit"`
-	// Readings are when all replicas were read, Step how far apart they usually are.
+	// SampleTimes are the times at which all replicas were sampled. Step is their usual spacing.
 	Readings []time.Duration `json:"readings" derived:"yes"`
 	Step     time.Duration   `json:"step" derived:"yes"`
-	// Replicas are in the order in which they came.
+	// Replicas lists the replicas in order of appearance.
 	Replicas []Replica `json:"replicas" derived:"yes"`
-	// First, Most and Last are all connections at such readings.
+	// First, Peak and Last are the total connections at the first, highest and last sample.
 	First int `json:"first" derived:"yes"`
 	Most  int `json:"most" derived:"yes"`
 	Last  int `json:"last" derived:"yes"`
-	// FirstCoV is that of the first reading, a ratio; Hottest the greatest of series.MaxMeanName.
+	// FirstCoV is the CoV of the first sample, as a ratio. MaxOverMean is the peak of
+	// series.MaxOverMeanName.
 	FirstCoV float64 `json:"firstCoV" derived:"yes"`
 	Hottest  float64 `json:"hottest" derived:"yes"`
 	// Notes report series in the files that were left out or may not be pods.
 	Notes []string `json:"notes,omitempty" derived:"yes"`
 }
 
-// A Replica is one process of istiod, from one reading to another, both included.
+// ReplicaSpan is one istiod process and the inclusive range of sample indexes in which it appears.
 type Replica struct {
 	Name string `json:"name"`
 	From int    `json:"from"`
 	To   int    `json:"to"`
 }
 
-// Gauges is the scenario of a Fleet.
+// GaugesScenario evaluates imported istiod connection gauges.
 type Gauges struct{ past }
 
 func (Gauges) Name() string    { return "imported-gauges" }
 func (Gauges) Summary() string { return "connections of each istiod, as Prometheus read them" }
 func (Gauges) Defaults() any   { return &Fleet{} }
 
-// Predict asks what istiod-mass-eviction and its like do, as far as gauges tell.
+// Predict returns the claims of the istiod connection scenarios that gauges can verify.
 func (Gauges) Predict(in scenario.Input) (judge.Prediction, error) {
 	f := in.Params.(*Fleet)
 	out := judge.Prediction{
@@ -102,7 +104,7 @@ func (f *Fleet) settings() connections.Fleet {
 	return connections.Fleet{ConnectionAge: f.ConnectionAge, RequestLimit: f.RequestLimit}
 }
 
-// there is how many replicas a reading has.
+// replicasAt returns the number of replicas in a sample.
 func (f *Fleet) there(reading int) int {
 	n := 0
 	for _, r := range f.Replicas {
@@ -113,21 +115,23 @@ func (f *Fleet) there(reading int) int {
 	return n
 }
 
-// changed says whether a replica came or went before a reading. Of the first nobody knows.
+// changed reports whether replicas may have changed just before a sample. It is always true for the
+// first, whose history is unknown.
 func (f *Fleet) changed(reading int) bool {
 	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r Replica) bool { return r.From == reading || r.To == reading-1 })
 }
 
-// gapBefore says whether more lacks than scrapes that failed, which Prometheus bridges for five minutes.
+// gapBefore reports whether more data is missing before a sample than failed scrapes explain.
+// Prometheus bridges those for five minutes.
 func (f *Fleet) gapBefore(reading int) bool {
 	return reading > 0 && f.Readings[reading]-f.Readings[reading-1] > max(5*time.Minute, 3*f.Step)
 }
 
-// settles is how long after a change no connection from before is left. A replica is read a
-// little before it is Ready.
+// settleTime returns how long after a change all older connections have ended. It adds one scrape
+// interval because a replica is scraped shortly before it is Ready.
 func (f *Fleet) settles() time.Duration { return f.settings().Lifetime().Longest() + f.Step }
 
-// settled are the readings so long after the last change.
+// settledSamples returns the indexes of the samples at least settleTime after the last change.
 func (f *Fleet) settled() []int {
 	var out []int
 	var since time.Duration
@@ -149,7 +153,7 @@ func (f *Fleet) unsettled() string {
 	return fmt.Sprintf("replicas never stay the same for the %s that it takes", f.settles())
 }
 
-// courseless says why the model cannot be played beside the readings, "" if it can.
+// spreadSkipReason returns why the samples cannot be simulated, or "" if they can.
 func (f *Fleet) courseless() string {
 	for i, at := range f.Readings {
 		if f.gapBefore(i) {

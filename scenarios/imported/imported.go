@@ -1,6 +1,6 @@
-// Package imported has the answer keys of evidence that others took: a controller's log,
-// gauges of istiod. Such evidence is thin, so a key claims what holds however it went between
-// the lines, and lists the rest as not asked.
+// Package imported evaluates data that was collected outside Reckon: an Argo Rollouts controller
+// log or istiod's connection gauges. Such data is sparse, so the predictions claim only what must
+// hold between data points and list the other claims as skipped.
 package imported
 
 import (
@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// NotAsked begins the notes of what evidence cannot answer.
+// SkippedPrefix starts each note about a claim that the imported data cannot verify.
 const NotAsked = "not asked: "
 
 func notAsked(what, why string) string { return NotAsked + what + " (" + why + ")" }
 
-// past is what scenarios share that have happened, and that nobody plays.
+// baseScenario is embedded by the imported scenarios, which can be evaluated but not run.
 type past struct{}
 
 var errPast = errors.New("what was imported cannot be played")
@@ -29,7 +29,7 @@ func (past) Check(any, map[string]string) error               { return errPast }
 func (past) Script(context.Context, any, *driver.Stage) error { return errPast }
 func (past) Expected(any) time.Duration                       { return 0 }
 
-// sampled defines the series of the samples of its name.
+// sampled defines a series from the samples of the same name.
 func sampled(name, unit, doc string) series.Definition {
 	return series.Definition{Name: name, Unit: unit, Doc: doc, Sample: &series.FromSample{Series: name}}
 }

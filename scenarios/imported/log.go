@@ -13,39 +13,41 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Samples of a log.
+// Names of the series extracted from a controller log.
 const (
 	Weight    = "weight"
 	Available = "canary-available"
 	Overload  = runner.Overload
 )
 
-// An Update is one revision of a Rollout, as the controller's log tells it.
+// RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
 type Update struct {
 	Revision int `json:"revision" derived:"yes"`
-	// Weights are the canary's, in their order.
+	// Weights lists the canary weights in the order logged.
 	Weights []int `json:"weights" derived:"yes"`
-	// Replicas is 0 where nothing tells.
+	// Replicas is 0 if unknown.
 	Replicas int  `json:"replicas" derived:"yes"`
 	InWindow bool `json:"inWindow" derived:"yes"`
-	// Promoted is why it was, "" if the log ends before.
+	// Promoted is the reason for the promotion, or "" if the log ends earlier.
 	Promoted string `json:"promoted,omitempty" derived:"yes"`
-	// Loads: the log shows them up to the promotion, or up to one that is too high.
+	// HasLoadData is true if the log shows the canary pods' load until the promotion or the first
+	// overload.
 	Loads bool `json:"loads,omitempty" derived:"yes"`
-	// Disturbed is what else happened to it, of which a log tells too little.
+	// Interference describes another event during the update that the log does not show in enough
+	// detail.
 	Disturbed string `json:"disturbed,omitempty" derived:"yes"`
-	// Rollout is its manifest, if somebody gave it.
+	// Rollout holds the settings from the manifest, if the user provided one.
 	Rollout *rollout.Params `json:"rollout,omitempty" derived:"yes"`
 }
 
-// Log is the scenario of an Update.
+// LogScenario evaluates a RolloutUpdate imported from a controller log.
 type Log struct{ past }
 
 func (Log) Name() string    { return "imported-log" }
 func (Log) Summary() string { return "an update of a Rollout, as its controller logged it" }
 func (Log) Defaults() any   { return &Update{} }
 
-// Predict claims the weights, where the Rollout and the release are known.
+// Predict predicts the canary weights if the Rollout manifest and the controller version are known.
 func (Log) Predict(in scenario.Input) (judge.Prediction, error) {
 	u, version := in.Params.(*Update), in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
@@ -75,7 +77,7 @@ func (Log) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// String tells what the log shows.
+// String summarizes the update in one line.
 func (u *Update) String() string {
 	text := fmt.Sprintf("revision %d", u.Revision)
 	if u.InWindow {
@@ -94,7 +96,7 @@ func arrows(weights []int) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(weights), "[]"), " ", " → ")
 }
 
-// unpredictable says why the model is not asked, "" if it is.
+// skipReason returns why the weights cannot be predicted, or "" if they can.
 func (u *Update) unpredictable(version string) string {
 	switch {
 	case len(u.Weights) < 2:
@@ -121,7 +123,8 @@ func (u *Update) claim(out *judge.Prediction, version string) {
 	}}
 }
 
-// play returns the weights of the slowest way, on which pods are ready one by one.
+// simulate returns the weights of the slowest possible update, in which pods become ready one at a
+// time.
 func (u *Update) play(rules rollouts.Rules) []int {
 	spec := u.Rollout.Model()
 	spec.Replicas, spec.WindowRevisions = u.Replicas, 1
@@ -144,7 +147,7 @@ func (u *Update) play(rules rollouts.Rules) []int {
 	return c.Machine().Trace().Sequence(func(r rollouts.Row) int { return r.Noted })
 }
 
-// among holds where the weights are a subsequence of its own.
+// subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
 type among []int
 
 func (a among) Predicted() string { return arrows(a) }

@@ -4,5 +4,5 @@
 //   - connections tests how proxy connections spread over replicas after an eviction, a restart
 //     or a scale-out.
 //   - istiodcost measures the memory and CPU that istiod uses for a mesh of a given size.
-//   - istiodthrottle measures how a CPU limit delays configuration pushes.
+//   - istiodthrottle measures how a CPU limit throttles istiod during pushes.
 package istiod

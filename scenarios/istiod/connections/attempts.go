@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// attempts are those to the replicas, with the model's numbers.
+// attempts converts the recorded connection attempts to the model's replica indexes and times.
 func (f Fleet) attempts(fleet *series.Fleet, replicas []presence, window series.Interval) []connmodel.Attempt {
 	var out []connmodel.Attempt
 	for i, r := range replicas {
@@ -21,8 +21,9 @@ func (f Fleet) attempts(fleet *series.Fleet, replicas []presence, window series.
 	return out
 }
 
-// attemptsTo are those to one replica, at times of the recording. What the nearest one of
-// the other kind took makes each whole: the model may have admitted what was refused.
+// attemptsTo returns the attempts to one replica, in recording time. The model may admit an attempt
+// that was rejected, or the reverse, so each attempt borrows the missing timings from the nearest
+// one with the opposite result.
 func (f Fleet) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt {
 	var refused, admitted []connmodel.Attempt
 	for _, a := range all {
@@ -51,11 +52,11 @@ func (f Fleet) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt
 	return append(refused, admitted...)
 }
 
-// limit parts the answers into what the request limit has made of them, which is taken out, and
-// the machine's times before and after it. A replica admits one stream in each interval. One that
-// is starved gets to them in any order, so the nth admission goes with the nth answer, whosever
-// that is. And it asks the limit late: as late as the answers allow, but no later than a refusal
-// came at that time, which waits for nothing but the machine.
+// splitAdmissionDelay separates the delay caused by istiod's request limit, which the model
+// simulates itself, from the machine's delays before and after it. A replica admits one stream per
+// interval. A CPU-starved replica handles streams in any order, so the nth admission is paired with
+// the nth response. It also reaches the limiter late: as late as the responses allow, but no later
+// than a rejection at that time took, since rejections wait only for the machine.
 func (f Fleet) limit(admitted []connmodel.Attempt, refusals connmodel.Timeline) {
 	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int { return cmp.Compare(a.At+a.Accepted, b.At+b.Accepted) })
 	interval := time.Duration(float64(time.Second) / f.Limit())
@@ -74,8 +75,8 @@ func (f Fleet) limit(admitted []connmodel.Attempt, refusals connmodel.Timeline) 
 	}
 }
 
-// answers are when the first, the second and so on came, and when the limit has admitted each at
-// the latest: before its answer, and an interval before the next.
+// responseTimes returns the sorted response times and the latest possible admission time for each:
+// before its response, and at least one interval before the next admission.
 func answers(admitted []connmodel.Attempt, interval time.Duration) (answered, latest []time.Duration) {
 	for _, a := range admitted {
 		answered = append(answered, a.At+a.Accepted+a.Answer)

@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// AutoscaledParams are the scenario's parameters.
+// AutoscaledParams are the parameters of istiod-autoscaled.
 type AutoscaledParams struct {
 	Fleet
 	MaxReplicas int               `json:"maxReplicas" min:"2" max:"40" doc:"most replicas of the autoscaler; the least are those at the begin"`
@@ -30,14 +30,15 @@ type AutoscaledParams struct {
 	Stabilize   int               `json:"stabilizationWindowSeconds" min:"-1" max:"3600" unset:"-1" doc:"behavior.scaleDown.stabilizationWindowSeconds; -1 leaves behavior unset, which is 300"`
 }
 
-// Steps of the script before and at the stimulus.
+// Steps specific to istiod-autoscaled.
 const (
 	StepMeter     = "stub the metrics API"
 	StepAutoscale = "autoscale"
 	StepStorm     = "push storm"
 )
 
-// AutoscaledScenario is istiod-autoscaled.
+// AutoscaledScenario implements istiod-autoscaled: a push storm makes the HPA add istiod replicas
+// and then remove them again.
 type AutoscaledScenario struct{ Base }
 
 var _ scenario.Scenario = AutoscaledScenario{}
@@ -48,12 +49,13 @@ func (AutoscaledScenario) Summary() string {
 	return "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?"
 }
 
-// Needs: the replicas are processes that follow the size which the autoscaler gives.
+// Needs requires local processes, which the script scales to the HPA's desired count.
 func (AutoscaledScenario) Needs(params any) cluster.Capabilities {
 	return append(params.(*AutoscaledParams).Fleet.Needs(), cluster.Processes)
 }
 
-// Defaults scale three replicas to six, and have connections that are older than the storm.
+// Defaults returns parameters that scale from three replicas to six, with connections that outlast
+// the storm.
 func (AutoscaledScenario) Defaults() any {
 	p := &AutoscaledParams{Fleet: DefaultFleet(3, 300), MaxReplicas: 10, Storm: 200, StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
@@ -74,7 +76,8 @@ func (AutoscaledScenario) Check(params any, _ map[string]string) error {
 	return p.Fleet.Check()
 }
 
-// up are the sizes that the storm leads to, with that at the begin.
+// scaleUpSizes returns the replica counts that the HPA sets during the storm, starting with the
+// initial one.
 func (p *AutoscaledParams) up() []int {
 	rules, _ := hpa.RulesFor("newest")
 	a := rules.New(hpa.Bounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
@@ -88,16 +91,16 @@ func (p *AutoscaledParams) up() []int {
 	}
 }
 
-// most is the greatest size.
+// peakReplicas returns the highest replica count.
 func (p *AutoscaledParams) most() int { return slices.Max(p.up()) }
 
-// load is what all replicas use together, each so many percent of its target: the storm is
-// the same however many share it.
+// load returns the total load when each initial replica is at percent of its target. The total does
+// not change as replicas are added.
 func (p *AutoscaledParams) load(percent int) hpa.External {
 	return autoscaling.External(percent * p.Replicas)
 }
 
-// stabilize is how long the autoscaler remembers the storm.
+// stabilizationWindow returns the HPA's scale-down stabilization window.
 func (p *AutoscaledParams) stabilize() time.Duration {
 	if p.Stabilize < 0 {
 		return hpa.Stabilization
@@ -105,7 +108,8 @@ func (p *AutoscaledParams) stabilize() time.Duration {
 	return time.Duration(p.Stabilize) * time.Second
 }
 
-// lasts is how long it takes until the autoscaler has taken the replicas away again.
+// scaleInTime returns the time from the start of the storm until the HPA has removed the extra
+// replicas.
 func (p *AutoscaledParams) lasts() time.Duration {
 	return p.StormFor.Std() + p.stabilize() + autoscaling.SyncPeriod
 }
@@ -116,7 +120,7 @@ func (AutoscaledScenario) Expected(params any) time.Duration {
 	return setUp + p.lasts() + p.Fleet.Expected(p.Settled(p.events()))
 }
 
-// events are those of the model, after the stimulus.
+// events returns the model's events, timed from the start of the storm.
 func (p *AutoscaledParams) events() []connmodel.Event {
 	joined := p.most() - p.Replicas
 	ready := slices.Repeat([]time.Duration{autoscaling.SyncPeriod/2 + Start}, joined)
@@ -127,13 +131,13 @@ func (p *AutoscaledParams) events() []connmodel.Event {
 	return append(connmodel.Ready(ready...), connmodel.Leave(p.lasts(), Departure(SIGTERM), leaving...)...)
 }
 
-// deployments is the resource of what the autoscaler scales.
+// deployments is the resource of the HPA's scale target.
 const deployments = "deployments.apps"
 
-// scalePollInterval is the time between two looks at the size that the autoscaler wants.
+// scalePollInterval is how often the script reads the HPA's desired replica count.
 const scalePollInterval = 100 * time.Millisecond
 
-// Script brings up an autoscaler that is content, and then the fleet and the storm.
+// Script creates an HPA in steady state, starts istiod and the proxies, and then runs the storm.
 func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*AutoscaledParams)
 	readings := autoscaling.Readings{Stage: st}
@@ -158,7 +162,7 @@ func (AutoscaledScenario) Script(ctx context.Context, params any, st *driver.Sta
 	})
 }
 
-// autoscale makes the autoscaler with what it scales, and waits until it rests.
+// autoscale creates the HPA and its target Deployment, and waits until the HPA is stable.
 func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Stage) error {
 	istiod := &appsv1.Deployment{}
 	if err := autoscaling.Read("istiod/deployment.yaml", istiod); err != nil {
@@ -183,8 +187,8 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Stage) erro
 	return st.Until(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.Autoscalers, autoscaling.Limit, autoscaling.Rests(p.Replicas))
 }
 
-// storm writes what a storm uses and then what is usual, and gives istiod the size that the
-// autoscaler wants, until that is the first one again.
+// storm raises the metric for StormFor and then resets it. It scales istiod to follow the HPA until
+// the replica count is back to the initial one.
 func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Stage, readings autoscaling.Readings) error {
 	if err := readings.Load(ctx, p.Storm*p.Replicas); err != nil {
 		return err
@@ -217,7 +221,7 @@ func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Stage, readings
 	}
 }
 
-// wanted is the size that the autoscaler has written last.
+// desiredReplicas returns the replica count that the HPA last wrote.
 func (p *AutoscaledParams) wanted(st *driver.Stage) int {
 	for _, o := range st.Recorder.Objects(deployments, st.Namespace) {
 		var v series.View
@@ -228,14 +232,14 @@ func (p *AutoscaledParams) wanted(st *driver.Stage) int {
 	return p.Replicas
 }
 
-// metricsStubNote is a caveat of every report.
+// metricsStubNote is a caveat shown in every istiod-autoscaled report.
 const metricsStubNote = "the metrics API is a stub: the drill writes what a storm uses; the autoscaler, istiod and its connections are real"
 
-// seriesWanted is the size that the autoscaler gives.
+// seriesDesired is the series of the HPA's desired replica count.
 const seriesWanted = "replicas wanted"
 
-// Predict plays the model with nominal start times; its claims play it with the
-// recorded ones.
+// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// recorded times.
 func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*AutoscaledParams)
 	n, err := p.Nominal(p.events())
@@ -248,7 +252,7 @@ func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	out := k.Prediction(in.Guards, n)
 	storm := series.Window{From: StepStorm, To: StepWatch}
 	steady := k.Steady()
-	if p.lasts() < p.Lifetime().Shortest() { // none is old enough to end
+	if p.lasts() < p.Lifetime().Shortest() { // no connection reaches its maximum age
 		steady = slices.DeleteFunc(steady, func(c judge.Claim) bool { return c.ID == "lives" })
 	}
 	out.Claims = append(steady,
@@ -280,16 +284,16 @@ func (AutoscaledScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// unused counts the replicas that came and went without a connection. Connections choose a
-// replica only when one ends for its age, each Ready one with the same chance: so the
-// number that one gets while it is there is Poisson's.
+// unusedReplicasCheck checks how many replicas were added and removed without ever getting a
+// connection. A proxy picks a random Ready replica only when its connection expires, so a replica's
+// connection count is Poisson distributed.
 type unused struct {
 	fleet Fleet
-	// nominal are the chances of each replica before anything is measured.
+	// nominal holds each new replica's probability of staying unused, with nominal times.
 	nominal []float64
 }
 
-// surprise is how rarely the model does what is called off it.
+// significance is the probability that a correct model fails the check.
 const surprise = 0.001
 
 func (u unused) Predicted() string {
@@ -302,19 +306,21 @@ func (u unused) Predicted() string {
 
 func (unused) Series() []string { return nil }
 
-// chance of each replica that the storm brings to get no connection, at nominal times.
+// unusedProbabilities returns each new replica's probability of getting no connection, with nominal
+// times.
 func (p *AutoscaledParams) chance() []float64 {
 	there := p.lasts() - autoscaling.SyncPeriod/2 - Start
 	return slices.Repeat([]float64{none(p.Fleet, there, p.most())}, p.most()-p.Replicas)
 }
 
-// none is the chance to get no connection in a time with so many replicas.
+// noConnectionProbability returns the probability that one of the replicas gets no connection
+// during the given time.
 func none(f Fleet, there time.Duration, replicas int) float64 {
 	rate := float64(f.Connections) / f.Lifetime().Mean().Seconds()
 	return math.Exp(-rate * there.Seconds() / float64(replicas))
 }
 
-// Eval looks at replicas that became Ready after the storm began and left before the end.
+// Eval checks the replicas that became Ready after the storm began and were removed before the end.
 func (u unused) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.Resolve(series.Window{From: StepStorm, To: StepWatch})
 	if !ok {
@@ -349,8 +355,8 @@ func (u unused) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// none is the chance to get no connection between two times, with the replicas that were
-// Ready then.
+// noConnectionBetween returns the probability that a replica gets no connection between two times,
+// given the replicas that were Ready then.
 func (u unused) none(fleet *series.Fleet, from, to time.Duration) float64 {
 	const step = 100 * time.Millisecond
 	chance := 1.0
@@ -366,10 +372,10 @@ func (u unused) none(fleet *series.Fleet, from, to time.Duration) float64 {
 	return chance
 }
 
-// likely are the least and the most of independent events with such chances that happen at
-// once, but for what is a surprise.
+// likelyRange returns the range for the number of independent events that occur, given their
+// probabilities. It excludes significance/2 in each tail.
 func likely(chances []float64) (least, most int) {
-	exactly := []float64{1} // so many happen
+	exactly := []float64{1} // exactly[n] is the probability that n events occur
 	for _, chance := range chances {
 		next := make([]float64, len(exactly)+1)
 		for n, p := range exactly {

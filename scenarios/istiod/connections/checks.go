@@ -11,17 +11,17 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// untold is the finding where the recording tells too little to play the model.
+// inconclusive returns the finding for a recording with too little data to simulate.
 func untold(err error) judge.Finding {
 	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: err.Error()}
 }
 
-// curve holds a series over the model's readings against the band of its runs.
+// curveCheck compares a series with the band of the model's runs at each sample time.
 type curve struct {
 	replay *replay
 	metric connmodel.Metric
 	series string
-	// scale makes the model's unit of the series'.
+	// scale converts the series' unit to the model's.
 	scale     float64
 	window    series.Window
 	predicted string
@@ -30,8 +30,8 @@ type curve struct {
 func (c curve) Predicted() string { return c.predicted }
 func (c curve) Series() []string  { return []string{c.series} }
 
-// Eval holds unless the run is off the band for longer, or farther, than 99.9 % of the
-// model's own runs.
+// Eval passes unless the series deviates for longer or further than 99.9 % of the model's own runs
+// do.
 func (c curve) Eval(set *series.Set) (judge.Finding, error) {
 	s, err := set.Get(c.series)
 	if err != nil {
@@ -68,20 +68,21 @@ func (c curve) hold(observed []connmodel.Observation, bands *connmodel.Bands) (f
 
 func (c curve) say(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
 
-// usual: what one run in so many of the model does is no surprise.
+// rareOneIn is the threshold for rare results: one that occurs in more than 1 of this many model
+// runs is accepted.
 const usual = 500
 
-// quantity holds a number of the whole run against those of the model's runs.
+// scalarCheck compares one number from the run with its distribution over the model's runs.
 type quantity struct {
 	replay *replay
 	unit   string
-	// early and late are by how much it may be seen to be less or more, in its unit: an
-	// outage is shorter where its begin is seen late.
+	// early and late are the tolerances below and above, in the check's unit. For example, an
+	// outage looks shorter if its start is observed late.
 	early, late float64
-	// since is the step from whose begin a time is told; "" where it is no time of the run.
+	// since is the step from whose start a time is reported, or "" if the value is not a point in
+	// time.
 	since string
-	// observe returns the number, or why there is none: with an error the recording
-	// tells too little, with a text the thing did not happen.
+	// observe returns the measured value. If there is none, missing gives the reason.
 	observe   func(set *series.Set) (value float64, missing string, samples int)
 	sample    func(b *connmodel.Bands) connmodel.Sample
 	predicted string
@@ -114,7 +115,7 @@ func (q quantity) hold(set *series.Set, bands *connmodel.Bands) (f judge.Finding
 	}
 	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.say(value-from))}
 	switch {
-	case missing != "" && sample.Missing > bands.Runs/usual: // nor did it in some runs of the model
+	case missing != "" && sample.Missing > bands.Runs/usual: // some model runs have no value either
 	case missing != "":
 		f.Status, f.Why, chance = judge.Broken, "the model has it "+model, sample.Missing > 0
 	case !q.within(value, least, most):
@@ -125,12 +126,12 @@ func (q quantity) hold(set *series.Set, bands *connmodel.Bands) (f judge.Finding
 	return f, chance
 }
 
-// within says whether a value lies between two, or may have been seen early or late.
+// within reports whether value is between low and high, allowing for the tolerances.
 func (q quantity) within(value, low, high float64) bool {
 	return value >= low-q.early && value <= high+q.late
 }
 
-// begin is when the step began, in seconds after the model's begin.
+// begin returns the start of the step q.since, in seconds of model time.
 func (q quantity) begin(set *series.Set) float64 {
 	if step := set.Step(q.since); step != nil {
 		return (step.Begin - q.replay.window.From).Seconds()
@@ -145,18 +146,19 @@ func (q quantity) say(v float64) string {
 	return fmt.Sprintf("%.4g %s", v, q.unit)
 }
 
-// lives holds how old connections became against the draw of their ages.
+// lifetimeCheck compares connection lifetimes with the range that the maximum connection age
+// allows.
 type lives struct {
 	replay *replay
 	life   connmodel.Lifetime
 }
 
 const (
-	// admission: a connection's age begins when it is accepted, and it is known when
-	// it was admitted, up to a second later (request limit, WaitForRequestLimit).
+	// maxAdmissionDelay allows for the request limit (WaitForRequestLimit). A connection ages from
+	// when it is accepted, but is observed only when admitted, up to a second later.
 	admission = time.Second
-	// notice is how late an end may be seen: the server's timer, the way, and what a
-	// busy machine adds. What the proxies saw later than that they said.
+	// maxObservationDelay is how late a connection's end may be observed, due to the server's
+	// timer, the network and machine load. The proxies report longer delays themselves.
 	notice = time.Second
 )
 
@@ -166,7 +168,7 @@ func (l lives) Predicted() string {
 
 func (l lives) Series() []string { return nil }
 
-// Eval looks at all connections that istiod asked to end, of replicas that stayed.
+// Eval checks all connections that got a GOAWAY from a replica that stayed up.
 func (l lives) Eval(set *series.Set) (judge.Finding, error) {
 	if err := l.replay.over(set); err != nil {
 		return untold(err), nil
@@ -177,7 +179,7 @@ func (l lives) Eval(set *series.Set) (judge.Finding, error) {
 		if c.Because != series.AfterGoAway || !l.ofIstiod(c) || !l.replay.window.Contains(c.To) || l.replay.leaving(set.Fleet, c) {
 			continue
 		}
-		// Its age runs from some time between when it was accepted and when it was answered.
+		// The age starts sometime between the accept and the first response.
 		least, most, n = min(least, c.Admission+c.Age()), max(most, c.Age()), n+1
 	}
 	switch overdue := l.overdue(set); {
@@ -195,8 +197,7 @@ func (l lives) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// overdue counts the connections that were too old for istiod to let them be, of
-// replicas that stayed.
+// overdue counts the connections that outlived the maximum lifetime on replicas that stayed up.
 func (l lives) overdue(set *series.Set) int {
 	n := 0
 	for i := range set.Fleet.Connections {
@@ -208,15 +209,14 @@ func (l lives) overdue(set *series.Set) int {
 	return n
 }
 
-// ofIstiod says whether istiod ended the connection: a proxy that waits for that ends
-// only its first one by itself, in place of a life that began before, and may have
-// been asked to leave by then.
+// closedByIstiod reports whether istiod ended the connection. A proxy that ignores GOAWAY closes
+// only its first connection itself, to stagger ages, and may have received a GOAWAY by then.
 func (l lives) ofIstiod(c *series.Connection) bool {
 	return l.life.Grace == connmodel.ClosesOnGoAway || c.Code != ""
 }
 
-// leaving says whether a connection ended because its replica left, and not for its age.
-// That a pod left may be seen after the connection's end.
+// endedWithReplica reports whether a connection ended because its replica went away. A pod's
+// removal may be observed after the connection's end.
 func (r *replay) leaving(fleet *series.Fleet, c *series.Connection) bool {
 	late := time.Duration(0)
 	if fleet.Service != nil {
@@ -232,8 +232,8 @@ func (r *replay) leaving(fleet *series.Fleet, c *series.Connection) bool {
 	return false
 }
 
-// back: at the end of the watch every proxy has a connection, to a replica that is
-// Ready.
+// allConnectedCheck checks that every proxy is connected to a Ready replica at the end of the watch
+// step.
 type back struct {
 	replay    *replay
 	predicted string
@@ -242,7 +242,7 @@ type back struct {
 func (b back) Predicted() string { return b.predicted }
 func (b back) Series() []string  { return []string{series.ProxiesName, series.ConnectedName} }
 
-// Eval allows for those that are just between two connections.
+// Eval tolerates the proxies that are reconnecting at that moment.
 func (b back) Eval(set *series.Set) (judge.Finding, error) {
 	if err := b.replay.over(set); err != nil {
 		return untold(err), nil

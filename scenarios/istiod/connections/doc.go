@@ -1,10 +1,8 @@
-// Package connections is what the scenarios about istiod's replicas and their
-// proxies share: parameters, the script's steps, and an answer key of the
-// connection model.
+// Package connections tests how proxy connections spread over istiod's replicas. It implements the
+// scenarios istiod-mass-eviction, istiod-scale-out, istiod-autoscaled and istiod-restart, which
+// share their parameters, script steps and claims.
 //
-// When a replica is Ready is for the machine to decide, not for the model: a
-// process takes 2 s on an idle machine and 10 s beside twenty others. So a
-// prediction before the run takes a nominal start; the judge plays the same model
-// with the times at which replicas really came and went, and with nothing else of
-// the recording.
+// Replica startup time depends on the machine: 2 s when idle and 10 s when twenty start at once.
+// The prediction shown before a run therefore assumes a nominal startup time. The judge reruns the
+// same model with the recorded times at which replicas came and went.
 package connections

@@ -11,27 +11,28 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Model is what reports call the model.
+// ModelName is the name of the model in reports.
 const Model = "connection model"
 
-// Series that the answer key adds to a recording: the band of the model's runs.
+// Computed series for the lower and upper edges of the model's bands.
 const (
 	covLow, covHigh           = "model.cov.low", "model.cov.high"
 	connectsLow, connectsHigh = "model.connects.low", "model.connects.high"
 )
 
-// percent makes a model's ratio of a series in percent, and back.
+// percent converts a percentage to a ratio.
 const percent = 0.01
 
-// Key is the answer key of a fleet: what all scenarios claim of it.
+// ClaimBuilder builds the claims, guards and charts that the connection scenarios share.
 type Key struct {
 	fleet  Fleet
 	replay *replay
-	// led are the laws of what leads connections to replicas.
+	// kubeProxyRules are the model rules for routing through a Service. It is nil for local
+	// processes.
 	led []connmodel.Rule
 }
 
-// NewKey makes the key of one prediction.
+// NewClaimBuilder returns a builder for one prediction.
 func NewKey(f Fleet, in scenario.Input) Key {
 	k := Key{fleet: f, replay: &replay{fleet: f}}
 	if in.On.Has(cluster.Kubelet) {
@@ -40,8 +41,8 @@ func NewKey(f Fleet, in scenario.Input) Key {
 	return k
 }
 
-// Prediction has what every scenario says, with the connections there are at the
-// end. Claims of the stimulus go between: see the methods.
+// Prediction returns a prediction with the shared series, guards and chart. The caller adds the
+// claims.
 func (k Key) Prediction(limits map[string]float64, n Nominal) judge.Prediction {
 	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
 		"but against the model played with the times that were recorded: those are the machine's.", Start)}
@@ -58,8 +59,8 @@ func (k Key) Prediction(limits map[string]float64, n Nominal) judge.Prediction {
 	}
 }
 
-// Steady are claims about the fleet before anything is done to it, and of what stays
-// as it is throughout.
+// SteadyClaims returns the claims about connection lifetimes and about the steady state before the
+// action.
 func (k Key) Steady() []judge.Claim {
 	f := connmodel.Fleet{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.Lifetime()}
 	out := []judge.Claim{{
@@ -77,19 +78,19 @@ func (k Key) Steady() []judge.Claim {
 			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyRate))
 }
 
-// Spread: how uneven the connections are, from a step to the end of the watch.
+// SpreadClaim claims that the connection imbalance (CoV) follows the model from step from until the
+// end of the run.
 func (k Key) Spread(from, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return k.curve("spread", "how uneven the connections are follows the model's course", connmodel.CoV, series.CoVName, percent,
 		series.Window{From: from, To: StepWatch}, predicted, k.laws(rules, connmodel.RuleBand)...)
 }
 
-// laws are those of a claim about what follows the stimulus: its own, those of what
-// leads connections, and more.
+// withRoutingRules returns a claim's own model rules, followed by the kube-proxy rules and more.
 func (k Key) laws(own []connmodel.Rule, more ...connmodel.Rule) []connmodel.Rule {
 	return slices.Concat(own, k.led, more)
 }
 
-// Reconnects: how many connections begin in each second.
+// ReconnectsClaim claims that the rate of new connections follows the model.
 func (k Key) Reconnects(from, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return k.curve("reconnects", "connections begin at the model's rate, echoes included", connmodel.Connects, series.ConnectRateName, 1,
 		series.Window{From: from, To: StepWatch}, predicted, k.laws(rules, connmodel.RuleBand)...)
@@ -100,13 +101,15 @@ func (k Key) curve(id, sentence string, m connmodel.Metric, name string, scale f
 		Check: curve{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
 }
 
-// Even: how long after a step began the connections are as even again as chance allows.
+// EvenAgainClaim claims that the connections rebalance when the model's do, measured from the start
+// of step since.
 func (k Key) Even(since, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are", Basis: basis(k.laws(rules, connmodel.RuleEven)...),
 		Check: quantity{replay: k.replay, unit: "s", since: since, predicted: predicted, sample: func(b *connmodel.Bands) connmodel.Sample { return b.Even }, observe: k.replay.even}}
 }
 
-// even looks for the first of five even readings in a row, as mesh.Path.Even does.
+// evenAgainTime returns the time of the first of five consecutive balanced samples, like
+// connmodel.Path.Even.
 func (r *replay) even(set *series.Set) (float64, string, int) {
 	cov, err := set.Get(series.CoVName)
 	if err != nil {
@@ -121,8 +124,8 @@ func (r *replay) even(set *series.Set) (float64, string, int) {
 	return seen[first].At.Seconds(), "", first + connmodel.EvenFor
 }
 
-// Outages are claims about proxies whose replica left: how long the typical one and
-// the last one had no control plane.
+// OutageClaims returns the claims on the median and the longest time without a control plane, for
+// proxies whose replica went away.
 func (k Key) Outages(typical, last string) []judge.Claim {
 	ages := func(pick func([]outage) outage) func(set *series.Set) (float64, string, int) {
 		return func(set *series.Set) (float64, string, int) {
@@ -148,7 +151,7 @@ func (k Key) Outages(typical, last string) []judge.Claim {
 	}
 }
 
-// Back: every proxy has a control plane at the end.
+// AllConnectedClaim claims that every proxy is connected at the end.
 func (k Key) Back(n Nominal) judge.Claim {
 	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections", Basis: basis(connmodel.RuleSteadyRate),
 		Check: back{k.replay, n.BackText()}}
@@ -164,7 +167,7 @@ func basis(rules ...connmodel.Rule) []string {
 	return out
 }
 
-// Guards on the fleet.
+// IDs of the guards.
 const (
 	WithoutGuard = "without-control-plane"
 	HottestGuard = "hottest-replica"
@@ -177,12 +180,13 @@ func sentences() map[string]string {
 	}
 }
 
-// Usual limits.
+// Default guard limits.
 const (
-	// usualWithout is what may be between two connections at any time, and no more.
+	// defaultNoControlPlaneLimit, in percent, allows only for the proxies that are reconnecting at
+	// any time.
 	usualWithout = 5
-	// UsualHottest is how full the first replica was that broke in the incident that
-	// the model explains: 154 connections where the mean was 77.
+	// DefaultHottestReplicaLimit is the load, relative to the mean, at which the first replica
+	// failed in the incident that the model explains: 154 connections against a mean of 77.
 	UsualHottest = 2
 )
 
@@ -193,10 +197,10 @@ func (k Key) guards(limits map[string]float64, expected worst) []judge.Guard {
 	return []judge.Guard{guard(WithoutGuard, withoutShare, usualWithout, expected.without), guard(HottestGuard, series.MaxMeanName, UsualHottest, expected.hottest)}
 }
 
-// withoutShare is the series of the guard.
+// noControlPlaneSeries is the series that NoControlPlaneGuard limits.
 const withoutShare = "proxies.without.share"
 
-// withoutDefinition is how many of the proxies have no control plane.
+// noControlPlaneDefinition defines the percentage of proxies without a control plane.
 func withoutDefinition() series.Definition {
 	return series.Definition{Name: withoutShare, Unit: "%", Doc: "proxies without a control plane", Fleet: &series.FromFleet{
 		Value: func(s *series.FleetState) (float64, bool) {
@@ -205,7 +209,7 @@ func withoutDefinition() series.Definition {
 	}}
 }
 
-// ageClasses is how many rows the strip of ages has.
+// ageClasses is the number of rows in the heat map of connection ages.
 const ageClasses = 10
 
 func (k Key) chart() judge.Chart {
@@ -224,7 +228,7 @@ func (k Key) chart() judge.Chart {
 	}
 }
 
-// computed are the bands, as series of the recording that they are played for.
+// computed returns the model's bands as series on the recording's timeline.
 func (r *replay) computed(set *series.Set) []*series.Series {
 	ends := []*series.Series{{Name: covLow, Unit: "%"}, {Name: covHigh, Unit: "%"}, {Name: connectsLow, Unit: "1/s"}, {Name: connectsHigh, Unit: "1/s"}}
 	if r.over(set) != nil {

@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// led are the rules that led connections to replicas behind a Service, in times since
-// the begin of the window; none where a connection chooses among those that are Ready.
+// routingRules returns the history of kube-proxy's rules for istiod's Service, in times since the
+// start of the window. It returns nil if proxies pick Ready replicas directly.
 func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]connmodel.Rules, error) {
 	if fleet.Service == nil {
 		return nil, nil
@@ -37,7 +37,7 @@ func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]co
 		if err != nil {
 			return nil, err
 		}
-		if n := len(out); n > 0 { // after those before, also where one of both was seen late
+		if n := len(out); n > 0 { // keep the rules in order, even if one was observed late
 			rules.Since.From = max(rules.Since.From, out[n-1].Since.To)
 			rules.Since.To = max(rules.Since.To, rules.Since.From)
 		}
@@ -46,8 +46,8 @@ func led(fleet *series.Fleet, replicas []presence, window series.Interval) ([]co
 	return out, nil
 }
 
-// numbers are rules with the model's numbers for their pods. A pod is in none before it
-// is Ready: where that was seen later than the rules were written, they are as late.
+// toModelRules converts kube-proxy rules to the model's replica indexes. A pod cannot be in the
+// rules before it is Ready, so if its readiness was observed later, the rules are delayed to match.
 func numbers(w kubeproxy.Rules, replicas []presence, window series.Interval) (connmodel.Rules, error) {
 	out := connmodel.Rules{Since: connmodel.Span{From: w.From - window.From, To: w.To - window.From}}
 	for _, pod := range w.Pods {
@@ -67,9 +67,9 @@ func numbers(w kubeproxy.Rules, replicas []presence, window series.Interval) (co
 	return out, nil
 }
 
-// departure is how a replica left. When its kubelet gets to ending a pod is the
-// machine's, as readiness is: so the pod's connections end when the first and the last
-// of them did, and its network is gone when its kubelet has said so.
+// departure returns how a replica went away. The kubelet's timing depends on the machine, so it is
+// taken from the recording: a pod's connections end between the first and last observed disconnect,
+// and its network is gone once the kubelet reports it as terminated.
 func (p presence) departure(fleet *series.Fleet) connmodel.Departure {
 	if fleet.Service == nil {
 		how := Departure(p.how)
@@ -82,7 +82,7 @@ func (p presence) departure(fleet *series.Fleet) connmodel.Departure {
 	for i := range fleet.Replicas {
 		if r := &fleet.Replicas[i]; r.Name == p.name {
 			stopped = max(stopped, r.Stopped)
-			if r.Stopped == 0 { // nobody said more than that the pod is gone
+			if r.Stopped == 0 { // only the pod's deletion was recorded
 				stopped = max(stopped, r.Gone)
 			}
 		}
@@ -90,7 +90,8 @@ func (p presence) departure(fleet *series.Fleet) connmodel.Departure {
 	return connmodel.Departure{From: p.cut.From - p.to, To: p.cut.To - p.to, Stops: connmodel.Span{From: p.cut.To - p.to, To: stopped - p.to}}
 }
 
-// ends are how long after a process left its connections were seen to end.
+// disconnectDelays returns how long after a process went away each of its connections was observed
+// to end.
 func (p presence) ends(fleet *series.Fleet) []time.Duration {
 	var out []time.Duration
 	for i := range fleet.Connections {
@@ -101,9 +102,10 @@ func (p presence) ends(fleet *series.Fleet) []time.Duration {
 	return out
 }
 
-// cutBy finds between which times connections of a pod that left ended with it, and not
-// for their age; when it left, if none did. That it left is seen through the API server,
-// and so may be seen after that: then it left with the first of them.
+// findConnectionLoss sets p.cut to the interval in which a removed pod's connections ended,
+// ignoring those that reached their maximum age. With no such connections it is the removal time.
+// The removal is observed through the API server and can lag, so p.to is moved up to the first
+// disconnect.
 func (p *presence) cutBy(fleet *series.Fleet) {
 	seen := p.to
 	p.cut = series.Interval{From: seen, To: seen}

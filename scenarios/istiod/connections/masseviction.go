@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// How replicas are taken away.
+// Values of MassEvictionParams.How.
 const (
 	HowKill      = "kill"
 	HowTerminate = "terminate"
@@ -26,7 +26,7 @@ const (
 	HowStop      = "stop"
 )
 
-// MassEvictionParams are the scenario's parameters.
+// MassEvictionParams are the parameters of istiod-mass-eviction.
 type MassEvictionParams struct {
 	Fleet
 	Evict         int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
@@ -34,10 +34,11 @@ type MassEvictionParams struct {
 	ReplacedAfter scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
 }
 
-// StepEvict is the stimulus.
+// StepEvict is the step that removes the replicas.
 const StepEvict = "evict istiod"
 
-// MassEvictionScenario is istiod-mass-eviction.
+// MassEvictionScenario implements istiod-mass-eviction: most istiod replicas are removed at once
+// and replaced. Their connections move to the survivors and stay there.
 type MassEvictionScenario struct{ Base }
 
 var _ scenario.Scenario = MassEvictionScenario{}
@@ -48,7 +49,7 @@ func (MassEvictionScenario) Summary() string {
 	return "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?"
 }
 
-// Needs hands on processes for what nobody can ask of a Deployment.
+// Needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
 func (MassEvictionScenario) Needs(params any) cluster.Capabilities {
 	p := params.(*MassEvictionParams)
 	needs := p.Fleet.Needs()
@@ -75,7 +76,7 @@ func (MassEvictionScenario) Expected(params any) time.Duration {
 	return p.ReplacedAfter.Std() + p.Fleet.Expected(p.Settled(p.events()))
 }
 
-// events are those of the model, after the stimulus.
+// events returns the model's events, timed from the eviction.
 func (p *MassEvictionParams) events() []connmodel.Event {
 	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.Std() + Start}, p.Evict)
 	return append(connmodel.Leave(0, p.departure(), connmodel.First(p.Evict)...), connmodel.Ready(ready...)...)
@@ -91,7 +92,7 @@ func (p *MassEvictionParams) departure() connmodel.Departure {
 	return Departure(SIGTERM)
 }
 
-// Script evicts the oldest replicas and waits for others.
+// Script removes the oldest replicas and waits for their replacements.
 func (MassEvictionScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*MassEvictionParams)
 	return p.Fleet.Script(ctx, st, Stimulus{
@@ -112,7 +113,7 @@ func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Stage) error 
 	return err
 }
 
-// by is the way that fits what istiod runs as.
+// removalMethod maps How to the method for pods or for local processes.
 func (p *MassEvictionParams) by(on cluster.Capabilities) string {
 	if on.Has(cluster.Kubelet) {
 		return map[string]string{HowKill: Force, HowTerminate: Delete, HowEvict: Eviction}[p.How]
@@ -120,8 +121,8 @@ func (p *MassEvictionParams) by(on cluster.Capabilities) string {
 	return map[string]string{HowKill: SIGKILL, HowTerminate: SIGTERM, HowEvict: SIGTERM, HowStop: SIGSTOP}[p.How]
 }
 
-// Predict plays the model with nominal start times; its claims play it with the
-// recorded ones.
+// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// recorded times.
 func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*MassEvictionParams)
 	n, err := p.Nominal(p.events())
@@ -146,7 +147,7 @@ func (MassEvictionScenario) Predict(in scenario.Input) (judge.Prediction, error)
 	return out, nil
 }
 
-// laws are the numbers of the closed forms, for people.
+// formulaTable returns the model's closed-form results for the report.
 func (p *MassEvictionParams) laws() judge.Table {
 	loss := connmodel.MassLoss{
 		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Back: p.Evict,
@@ -171,15 +172,15 @@ func (p *MassEvictionParams) laws() judge.Table {
 	)
 }
 
-// Series of the Eviction API's answers.
+// Series of Eviction API responses.
 const (
 	seriesEvictions = "evictions"
 	seriesGranted   = "evictions.granted"
 	seriesRefused   = "evictions.refused"
 )
 
-// budget is what the chart's PodDisruptionBudget does about evictions of pods: next
-// to nothing.
+// addPDBClaims adds the claims about the chart's PodDisruptionBudget, which allows evicting all but
+// one replica.
 func (p *MassEvictionParams) budget(out *judge.Prediction) {
 	of := func(name, doc string, holds func(code int) bool) series.Definition {
 		return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.Call) (series.Value, bool) {
@@ -191,7 +192,7 @@ func (p *MassEvictionParams) budget(out *judge.Prediction) {
 		of(seriesGranted, "evictions that were granted", func(code int) bool { return code == http.StatusCreated }),
 		of(seriesRefused, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
 	lets := min(p.Evict, max(0, p.Replicas-1))
-	if p.Replicas == 1 { // the chart has no budget for a single replica
+	if p.Replicas == 1 { // the chart creates no PDB for a single replica
 		lets = p.Evict
 	}
 	count := func(id, sentence, of string, n int) judge.Claim {
@@ -204,8 +205,8 @@ func (p *MassEvictionParams) budget(out *judge.Prediction) {
 		count("refused", "and refuses what is beyond that", seriesRefused, p.Evict-lets))
 }
 
-// incident is what was read in the production incident that the drill istiod-incident
-// plays, beside the model; nothing of other fleets.
+// incidentTables compares the model with the production incident that the drill istiod-incident
+// reproduces. It returns nil for other mesh sizes.
 func (p *MassEvictionParams) incident() []judge.Table {
 	seen := connmodel.SeenIncident()
 	if p.Replicas != seen.Loss.Replicas || p.Connections != seen.Loss.Connections {

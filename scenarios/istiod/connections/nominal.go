@@ -9,30 +9,29 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 )
 
-// Start is how long a replica is taken to need from its start until it is Ready,
-// where nobody has measured it yet. Real ones took 2 to 3 s each on an idle machine,
-// 4 to 5 s on a busy one, and up to 10 s when twenty began at once.
+// NominalStartTime is the assumed time from a replica's start until it is Ready. Real replicas took
+// 2 to 3 s on an idle machine, 4 to 5 s on a busy one, and up to 10 s when twenty started at once.
 const Start = 3 * time.Second
 
-// nominalRuns is few: what is predicted before a run serves people and the length of
-// the script, and the judge plays the model again.
+// nominalRuns is small because the nominal simulation serves only for display and for the script's
+// duration. The judge runs the model again.
 const nominalRuns = 100
 
-// horizon is how long a nominal fleet is looked at after its last event: a life and
-// the longest back-off, so that the echo of the event is in it.
+// horizon returns how long to simulate after the last event: one connection lifetime plus the
+// longest backoff, which includes the next wave of reconnects.
 func (f Fleet) horizon() time.Duration { return f.Lifetime().Longest() + longestBackOff }
 
 const longestBackOff = 30 * time.Second
 
-// Nominal is the model's fleet with events at nominal times after the stimulus.
+// NominalRun is the result of simulating a scenario with nominal startup times.
 type Nominal struct {
 	bands *connmodel.Bands
 	worst worst
-	// before is when the stimulus is, after the begin of the plan.
+	// actionAt is the time of the scenario's action in the simulation.
 	before time.Duration
 }
 
-// Nominal plays the model for events at times since the stimulus.
+// SimulateNominal runs the model for events whose times are relative to the scenario's action.
 func (f Fleet) Nominal(events []connmodel.Event) (Nominal, error) {
 	plan := connmodel.Plan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.Limit(), Gap: connmodel.EnvoyGap}
 	n := Nominal{before: f.Steady.Std()}
@@ -54,11 +53,11 @@ func (f Fleet) Nominal(events []connmodel.Event) (Nominal, error) {
 	return n, err
 }
 
-// Fleet is the model's at the end.
+// FinalState returns the model's replicas and connections at the end.
 func (n Nominal) Fleet() connmodel.Fleet { return n.bands.Plan.Final() }
 
-// Settled is how long after its last event the fleet is even again and its orphans are
-// served, in 99 of 100 runs; ok is false if that is beyond the horizon.
+// SettleTime returns how long after the last event the connections are balanced and all displaced
+// proxies have reconnected, in 99 % of runs. ok is false if that is beyond the horizon.
 func (n Nominal) Settled() (d time.Duration, ok bool) {
 	even, ok := n.bands.Even.Quantile(0.99)
 	d = time.Duration(even * float64(time.Second))
@@ -68,8 +67,8 @@ func (n Nominal) Settled() (d time.Duration, ok bool) {
 	return d - n.bands.Plan.Settled(), ok
 }
 
-// Settled is how long after the last of such events the fleet is watched: until the
-// model's is even again, or for two lives if that is beyond what it was played for.
+// SettleTime returns how long to observe after the last event: until the model rebalances, or two
+// connection lifetimes if it does not within the horizon.
 func (f Fleet) Settled(events []connmodel.Event) time.Duration {
 	if n, err := f.Nominal(events); err == nil {
 		if d, ok := n.Settled(); ok {
@@ -79,10 +78,10 @@ func (f Fleet) Settled(events []connmodel.Event) time.Duration {
 	return 2 * f.Lifetime().Longest()
 }
 
-// EvenText is when the fleet is even again, after the stimulus.
+// EvenText describes how long after the action the connections are balanced again.
 func (n Nominal) EvenText() string { return n.span(n.bands.Even, n.before) }
 
-// OutageTexts are of the typical and of the longest time without a control plane.
+// OutageTexts describes the median and the longest time without a control plane.
 func (n Nominal) OutageTexts() (typical, longest string) {
 	return n.span(n.bands.OutageMedian, 0), n.span(n.bands.OutageHighest, 0)
 }
@@ -99,7 +98,7 @@ func (n Nominal) span(s connmodel.Sample, from time.Duration) string {
 	return fmt.Sprintf("%.1f to %.1f s", low-from.Seconds(), high-from.Seconds())
 }
 
-// SpreadText is the course of the CoV: what it is at its peak, and when.
+// SpreadText describes the CoV's peak, its time and its final value.
 func (n Nominal) SpreadText() string {
 	peak, at := 0.0, n.before
 	for _, b := range n.bands.Curve(connmodel.CoV) {
@@ -110,8 +109,8 @@ func (n Nominal) SpreadText() string {
 	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.before).Round(time.Second), 100*n.Fleet().Floor())
 }
 
-// RateText is the most connections that begin in one second, in most runs, and when,
-// after the orphans have landed.
+// RateText describes the steady reconnect rate and the median peak of the next reconnect wave,
+// which starts no earlier than wave after the action.
 func (n Nominal) RateText(wave time.Duration) string {
 	peak, at := 0.0, n.before
 	for _, b := range n.bands.Curve(connmodel.Connects) {
@@ -125,7 +124,7 @@ func (n Nominal) RateText(wave time.Duration) string {
 	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.Fleet().ReconnectRate(), peak, (at - n.before).Round(time.Second))
 }
 
-// BackText is how many proxies are connected at the end.
+// ConnectedText describes how many proxies are connected at the end.
 func (n Nominal) BackText() string {
 	all := n.Fleet().Connections
 	if unserved, _ := n.bands.Unserved.Quantile(0.5); unserved > 0 {
@@ -134,7 +133,7 @@ func (n Nominal) BackText() string {
 	return fmt.Sprintf("%d connected", all)
 }
 
-// Table is the course of the model's fleet for people.
+// Table returns the simulated timeline as a table for reports.
 func (n Nominal) Table(title string) judge.Table {
 	t := judge.Table{
 		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start", title, n.bands.Runs, Start),
@@ -158,27 +157,27 @@ func (n Nominal) Table(title string) judge.Table {
 	return t
 }
 
-// tableRows is about how many rows the table has.
+// tableRows is the approximate number of rows in that table.
 const tableRows = 24
 
-// grain is between two rows, in whole readings.
+// rowInterval returns the time between table rows, a multiple of sampleInterval.
 func (n Nominal) grain() time.Duration {
 	readings := n.bands.Plan.Readings
 	span := readings[len(readings)-1] - n.before
 	return max(1, span/tableRows/reading) * reading
 }
 
-// EquilibriumRows are rows of such a table: how many connections begin, and how uneven chance
-// makes them; when says at which time of the run.
+// EquilibriumRows returns FormulaTable rows for the steady-state reconnect rate and the CoV of
+// random placement. when is appended to the label of the second.
 func EquilibriumRows(f connmodel.Fleet, when string) (rate, chance [2]string) {
 	return [2]string{"reconnects in equilibrium", fmt.Sprintf("%.2f 1/s", f.ReconnectRate())},
 		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.Floor(), 100*f.FloorSpread())}
 }
 
-// Seconds is how such tables tell a time.
+// FormatSeconds formats a duration for FormulaTable.
 func Seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
-// Laws is a table of the closed forms with their numbers: pairs of what and how much.
+// FormulaTable returns a table of the model's closed-form results from label and value pairs.
 func Laws(rows ...[2]string) judge.Table {
 	t := judge.Table{Title: "the connection model's closed forms", Head: []string{"what", "predicted"}}
 	for _, r := range rows {

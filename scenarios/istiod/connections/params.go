@@ -10,26 +10,28 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// How proxies begin.
+// Values of the start parameter, which sets the initial distribution of connection ages.
 const (
 	Equilibrium = "equilibrium"
 	Together    = "together"
 )
 
-// Fleet are the parameters of istiod and of the proxies that connect to it.
+// MeshParams holds the istiod and proxy parameters that all connection scenarios share.
 type Fleet struct {
-	Replicas      int               `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
-	Connections   int               `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
-	ConnectionAge scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"` // 30 min are the chart's; of less than 10 s the grace is most of a life
+	Replicas    int `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
+	Connections int `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
+	// the chart's default is 30m; below 10s the grace period dominates the lifetime
+	ConnectionAge scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
 	CloseOnGoAway bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
 	Start         string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
 	RequestLimit  float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
-	Steady        scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"` // the judge keeps the readings of 7 h
-	Watch         scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
+	// the judge keeps 7h of samples
+	Steady scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"`
+	Watch  scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
 }
 
-// DefaultFleet is small and fast: half a minute of age is as short as makes the
-// 11 s that a proxy waits the smaller part of a life.
+// DefaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
+// shortest at which the 11 s grace period is still the smaller part of a lifetime.
 func DefaultFleet(replicas, connections int) Fleet {
 	return Fleet{
 		Replicas: replicas, Connections: connections, ConnectionAge: scenario.Duration(30 * time.Second),
@@ -37,10 +39,10 @@ func DefaultFleet(replicas, connections int) Fleet {
 	}
 }
 
-// cpus of each istiod: what the chart sets for a limit of up to one core.
+// cpus is each istiod's GOMAXPROCS, as the chart sets it for a CPU limit of up to one core.
 const cpus = 1
 
-// Lifetime is that of the fleet's connections.
+// Lifetime returns the model of the connections' lifetime.
 func (f Fleet) Lifetime() connmodel.Lifetime {
 	l := connmodel.Lifetime{Age: f.ConnectionAge.Std(), Grace: connmodel.WaitsForCut}
 	if f.CloseOnGoAway {
@@ -49,7 +51,7 @@ func (f Fleet) Lifetime() connmodel.Lifetime {
 	return l
 }
 
-// Limit is new streams a second and replica.
+// EffectiveRequestLimit returns the number of new streams per second that each replica admits.
 func (f Fleet) Limit() float64 {
 	if f.RequestLimit > 0 {
 		return f.RequestLimit
@@ -57,12 +59,12 @@ func (f Fleet) Limit() float64 {
 	return connmodel.RequestLimit(cpus)
 }
 
-// Istiod is how the replicas are run.
+// Istiod returns the settings of the istiod replicas.
 func (f Fleet) Istiod() component.Istiod {
 	return component.Istiod{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
 }
 
-// Proxies are the fleet.
+// Proxies returns the settings of the simulated proxies.
 func (f Fleet) Proxies() driver.Fleet {
 	l := f.Lifetime()
 	return driver.Fleet{
@@ -71,14 +73,14 @@ func (f Fleet) Proxies() driver.Fleet {
 	}
 }
 
-// admission is how long the replicas take to admit all proxies, at their request limit.
+// admissionTime returns how long the replicas need to admit all proxies at their request limit.
 func (f Fleet) admission() time.Duration {
 	return time.Duration(float64(f.Connections) / (float64(f.Replicas) * f.Limit()) * float64(time.Second))
 }
 
-// ramp is how long the proxies take to begin. For an equilibrium they come half as fast as they can
-// be admitted: a replica that refuses one sends it to another, and a fleet that began at once was
-// half as uneven as chance makes one.
+// rampTime returns the time over which the proxies start. For an equilibrium start they arrive at
+// half the admission rate. Rejections push proxies to other replicas, so starting all at once
+// produced only half the imbalance of random placement.
 func (f Fleet) ramp() time.Duration {
 	if f.Start == Together {
 		return 0
@@ -86,7 +88,7 @@ func (f Fleet) ramp() time.Duration {
 	return 2 * f.admission()
 }
 
-// Check refuses what leaves the scenario without meaning.
+// Check rejects parameters for which the scenario's results would be meaningless.
 func (f Fleet) Check() error {
 	if f.Start == Together && f.Steady.Std() >= f.Lifetime().Shortest() {
 		return scenario.Refuse("steady", "%s is no shorter than the %s after which the first connections end, which all began together", f.Steady, f.Lifetime().Shortest())
@@ -100,14 +102,14 @@ func (f Fleet) Check() error {
 	return nil
 }
 
-// Needs is istiod, on any cluster that it runs against.
+// Needs returns the cluster capabilities required to run istiod.
 func (f Fleet) Needs() cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedMesh} }
 
-// Base is what is the same of every scenario.
+// BaseScenario implements the methods that the istiod scenarios share.
 type Base struct{}
 
-// Components are istiod.
+// Components returns istiod as the only component.
 func (Base) Components(cluster.Capabilities) []string { return []string{scenario.Istiod} }
 
-// Guards lists the guards with a sentence each.
+// Guards returns the description of each guard by ID.
 func (Base) Guards() map[string]string { return sentences() }

@@ -9,16 +9,16 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// silence is when a proxy notices that nobody answers: pilot-agent asks 30 s after the
-// last word that it read, and waits for 10 s (pkg/istio-agent/xds_proxy.go; grpc's
-// internal/transport/http2_client.go:1792, v1.82.1). That word is up to 30 s old, for
-// istiod asks as often.
+// The range of times in which a proxy detects a hung replica. pilot-agent pings 30 s after the last
+// data it read and waits 10 s (pkg/istio-agent/xds_proxy.go; grpc's
+// internal/transport/http2_client.go:1792, v1.82.1). That data is up to 30 s old, because istiod
+// pings at the same interval.
 const (
 	silenceFrom = 10 * time.Second
 	silenceTo   = 40 * time.Second
 )
 
-// Ways in which replicas are taken away, as parameters and recordings name them.
+// Methods of removing a replica, as named in parameters and recordings.
 const (
 	SIGTERM  = "SIGTERM"
 	SIGKILL  = "SIGKILL"
@@ -28,9 +28,8 @@ const (
 	Force    = "force"
 )
 
-// Departure is how connections learn that their replica has left: with it, but for
-// one that only falls silent. Everything else ends its process, and one that is
-// asked to by SIGTERM takes no time for it (mesh.RuleTerm).
+// DepartureFor returns how connections end for a removal method. With SIGSTOP they time out. Every
+// other method closes them immediately, including SIGTERM (connmodel.RuleTerm).
 func Departure(how string) connmodel.Departure {
 	if how == SIGSTOP {
 		return connmodel.Silence(silenceFrom, silenceTo)
@@ -38,9 +37,8 @@ func Departure(how string) connmodel.Departure {
 	return connmodel.Cut()
 }
 
-// plan is the model's of what befell a recorded fleet: the model is told when
-// replicas came and went, and how many proxies there were. Time 0 is the begin of
-// the window.
+// plan builds the model's input from a recording: when replicas came and went, and when proxies
+// started. Time 0 is the start of the window.
 func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan, error) {
 	out := connmodel.Plan{
 		Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.Limit(), Gap: connmodel.EnvoyGap,
@@ -55,7 +53,7 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 			continue
 		}
 		ready := connmodel.Event{At: r.from - window.From, Kind: connmodel.ReplicaReady}
-		if fleet.Service == nil { // else its rules say when
+		if fleet.Service == nil { // behind a Service, kube-proxy's rules determine this
 			ready.Unheard = begun.Unheard(i, ready.At)
 		}
 		out.Events = append(out.Events, ready)
@@ -68,12 +66,12 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 	at := arrivals(fleet)
 	for _, t := range at {
 		if t <= window.From {
-			out.Connections++ // in equilibrium; a fleet that begins together does so inside the window
+			out.Connections++ // equilibrium start; with StartTogether, proxies start inside the window
 		} else {
 			out.Events = append(out.Events, connmodel.Arrive(1, t-window.From, t-window.From)...)
 		}
 	}
-	// In equilibrium too some are between two connections, and theirs begin in the first second.
+	// Even in equilibrium some proxies are reconnecting. They connect in the first second.
 	between := absentAt(fleet, window.From)
 	out.Connections -= between
 	out.Events = append(out.Events, connmodel.Arrive(between, time.Millisecond, out.Gap)...)
@@ -90,19 +88,19 @@ func (f Fleet) plan(fleet *series.Fleet, window series.Interval) (connmodel.Plan
 	return out, out.Validate()
 }
 
-// reading is between two looks at the fleet.
+// sampleInterval is the time between two samples of the connections.
 const reading = time.Second
 
-// presence is a time for which a replica was Ready.
+// readyPeriod is one period in which a replica was Ready.
 type presence struct {
 	name     string
 	from, to time.Duration
 	how      string
-	cut      series.Interval // in which its connections end, of a pod that leaves
+	cut      series.Interval // when a removed pod's connections ended
 }
 
-// numbered are the presences that the window has something of, in the order in which
-// the model numbers them: those of the begin, then by when they became Ready.
+// readyPeriods returns the Ready periods that overlap the window, in the model's replica order: the
+// initial replicas first, then by the time they became Ready.
 func (f Fleet) numbered(fleet *series.Fleet, window series.Interval) []presence {
 	var out []presence
 	for _, r := range fleet.Replicas {
@@ -112,7 +110,7 @@ func (f Fleet) numbered(fleet *series.Fleet, window series.Interval) []presence 
 			}
 			p := presence{name: r.Name, from: max(in.From, window.From), to: in.To, how: r.How}
 			if i < len(r.Ready)-1 {
-				p.how = Force // a pause in which connections stay is not in the model: the nearest is a cut
+				p.how = Force // the model cannot keep connections on an unready replica; this is the closest match
 			}
 			if fleet.Service != nil && p.to < window.To {
 				p.cutBy(fleet)
@@ -124,7 +122,7 @@ func (f Fleet) numbered(fleet *series.Fleet, window series.Interval) []presence 
 	return out
 }
 
-// arrivals are when each proxy was there first.
+// arrivals returns the sorted start times of the proxies.
 func arrivals(fleet *series.Fleet) []time.Duration {
 	seen := map[string]time.Duration{}
 	note := func(proxy string, t time.Duration) {
@@ -146,7 +144,7 @@ func arrivals(fleet *series.Fleet) []time.Duration {
 	return out
 }
 
-// absentAt counts the proxies that are without a connection at a time.
+// disconnectedAt returns the number of proxies without a connection at time t.
 func absentAt(fleet *series.Fleet, t time.Duration) (proxies int) {
 	for _, a := range fleet.Absences {
 		if a.From <= t && t < a.To {

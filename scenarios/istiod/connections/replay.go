@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	// runs of the model for one verdict. They tell what is well inside and what is far outside,
-	// but not where 99.9 % end: that is their second largest, which for steady-rate was 3.7 to
-	// 3.9 standard deviations where 30,000 runs have 4.3.
+	// runs is the number of model runs per verdict. It is enough for clear passes and failures, but
+	// not to locate the 99.9 % limit, which is then the second largest value. For steady-rate that
+	// gave 3.7 to 3.9 standard deviations, against 4.3 with 30,000 runs.
 	runs = 1000
-	// closeRuns are played for what lies between: ten of them are beyond the limit.
+	// preciseRuns is the number of runs for borderline results. Ten of them exceed the limit.
 	closeRuns = 10_000
-	// seed of them, so that judging again gives the same bytes.
+	// seed is fixed so that verdicts are reproducible.
 	seed = 1
-	// lateness is by how much an event may be seen late: half of what is between two
-	// readings, so that a reading is off by what happens in half of one.
+	// maxLateness is how late an event may be observed. At half the sample interval, a sample is
+	// wrong by at most half an interval's events.
 	lateness = reading / 2
-	// timing is by how much an admission, or that a replica left, is seen late: its first
-	// answer takes 10 to 100 ms on a busy machine, and more is told as lateness.
+	// timingTolerance is the usual delay in observing an admission or a replica's removal. A first
+	// response takes 10 to 100 ms on a busy machine; longer delays are recorded as late ticks.
 	timing = 100 * time.Millisecond
-	// slow is what an attempt to connect may take for the machine's sake: with more, it is
-	// over in another reading than on a machine that has time for it.
+	// slowAttempt is the longest delay that the machine may add to a connection attempt. A slower
+	// attempt ends in a different sample than it would on an idle machine.
 	slow = reading
 )
 
-// replay is a recorded fleet beside the model's. One prediction has one, and all of
-// its claims look at it, so that the model is played once for a recording.
+// replay simulates the model with the events of one recording. All claims of a prediction share
+// one, so the model runs once per recording.
 type replay struct {
 	fleet Fleet
 
@@ -43,12 +43,13 @@ type replay struct {
 	of     *series.Set
 	window series.Interval
 	bands  *connmodel.Bands
-	err    error // the recording tells too little to play the model
-	// closer are the bands of closeRuns, played when they are first asked for.
+	err    error // why the recording cannot be simulated
+	// preciseBands lazily computes the bands of preciseRuns.
 	closer func() (*connmodel.Bands, error)
 }
 
-// over plays the model for a recording. The error says what the recording lacks.
+// load runs the model for a recording on the first call. The error explains what the recording is
+// missing.
 func (r *replay) over(set *series.Set) error {
 	r.once.Do(func() {
 		r.of = set
@@ -98,15 +99,16 @@ func simulate(plan connmodel.Plan, runs int) (*connmodel.Bands, error) {
 	return bands, nil
 }
 
-// A look holds what was recorded against runs of the model, and finds it held or broken. chance
-// says that it is broken by no more than a run of the model may be.
+// comparison compares the recording with the model's bands. chance is true if a mismatch is small
+// enough to be random.
 type look func(*connmodel.Bands) (f judge.Finding, chance bool, err error)
 
-// weigh takes a look, and a closer one where chance may be at fault.
+// compareWithRecheck runs a comparison, and repeats it with more model runs if a mismatch may be
+// random.
 func (r *replay) weigh(at look) (judge.Finding, error) {
 	f, chance, err := at(r.bands)
 	if err == nil && f.Status == judge.Broken && chance {
-		if closer, tooMany := r.closer(); tooMany == nil { // else the first look stands
+		if closer, tooMany := r.closer(); tooMany == nil { // on error, keep the first result
 			f, chance, err = at(closer)
 		}
 	}
@@ -116,9 +118,9 @@ func (r *replay) weigh(at look) (judge.Finding, error) {
 	return f, err
 }
 
-// off is what to say of a claim that the model does not bear out: that it is broken, unless
-// the machine was so slow that it may be at fault, or chance may be. A run has eight such claims,
-// so up to one run in a hundred is outside of one of them although the model is right.
+// mismatchStatus returns the status of a claim that does not match the model. It is broken, unless
+// a slow machine or chance could explain it. A run has eight such claims, so up to 1 % of runs miss
+// one even if the model is right.
 func (r *replay) off(chance bool, why string) (judge.Status, string) {
 	var longest time.Duration
 	for _, a := range r.bands.Plan.Attempts {
@@ -133,13 +135,13 @@ func (r *replay) off(chance bool, why string) (judge.Status, string) {
 	return judge.Broken, why
 }
 
-// at is a reading of the model as a time of the recording.
+// at converts the index of a model sample to recording time.
 func (r *replay) at(reading int) time.Duration {
 	return r.window.From + r.bands.Plan.Readings[reading]
 }
 
-// observed are the values of a series at the model's readings, from one time of the
-// run to another. The first reading is left out: the model knows of no second before it.
+// observed samples a series at the model's sample times within an interval. It skips the first
+// sample, for which the model has no preceding second.
 func (r *replay) observed(s *series.Series, in series.Interval, scale float64) []connmodel.Observation {
 	var out []connmodel.Observation
 	for _, p := range s.Readings(r.window, reading) {
@@ -150,16 +152,15 @@ func (r *replay) observed(s *series.Series, in series.Interval, scale float64) [
 	return out
 }
 
-// outage is how long an orphan was without a replica that serves it: since its
-// replica left, although it may have noticed later.
+// outage is the time from the loss of a proxy's replica until the proxy reconnects, including the
+// time it takes to notice.
 type outage struct {
 	proxy    string
 	from, to time.Duration
 	over     bool
 }
 
-// byLength are outages from the shortest to the longest; one that is not over is
-// longer than any.
+// byLength returns the outages from shortest to longest. Those that never recovered sort last.
 func byLength(all []outage) []outage {
 	out := slices.Clone(all)
 	slices.SortStableFunc(out, func(a, b outage) int {
@@ -174,7 +175,7 @@ func byLength(all []outage) []outage {
 	return out
 }
 
-// outages are those of all connections whose replica left inside the window.
+// outages returns the outage of every connection whose replica went away during the window.
 func (r *replay) outages(fleet *series.Fleet) []outage {
 	left := map[string]time.Duration{}
 	for _, x := range fleet.Replicas {
@@ -182,7 +183,7 @@ func (r *replay) outages(fleet *series.Fleet) []outage {
 			left[x.Name] = x.Ready[n-1].To
 		}
 	}
-	next := map[string]time.Duration{} // when the proxy's later connection began
+	next := map[string]time.Duration{} // start of each proxy's next connection
 	var out []outage
 	for i := len(fleet.Connections) - 1; i >= 0; i-- {
 		c := &fleet.Connections[i]

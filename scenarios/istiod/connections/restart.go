@@ -15,17 +15,18 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// RestartParams are the scenario's parameters.
+// RestartParams are the parameters of istiod-restart.
 type RestartParams struct {
 	Fleet
 	To       string             `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
 	MaxSurge intorpercent.Share `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
 }
 
-// StepRestart is the stimulus.
+// StepRestart is the step that replaces the replicas.
 const StepRestart = "restart istiod"
 
-// RestartScenario is istiod-restart.
+// RestartScenario implements istiod-restart: every istiod replica is replaced, as in a rollout
+// restart or an upgrade. All connections move, and those that moved together later expire together.
 type RestartScenario struct{ Base }
 
 var (
@@ -58,7 +59,8 @@ func (RestartScenario) Check(params any, _ map[string]string) error {
 	return p.Fleet.Check()
 }
 
-// Releases are the cell's own and the one that takes its place.
+// Releases returns the cell's istiod version and the version that replaces it, or nil for a plain
+// restart.
 func (RestartScenario) Releases(params any) map[string][]string {
 	p := params.(*RestartParams)
 	if p.To == "" {
@@ -73,22 +75,22 @@ func (RestartScenario) Expected(params any) time.Duration {
 	return time.Duration(batches)*Start + p.Fleet.Expected(p.settled())
 }
 
-// surge is in replicas.
+// surge returns MaxSurge as a number of replicas.
 func (p *RestartParams) surge() int { return max(1, min(p.Replicas, p.MaxSurge.Of(p.Replicas, true))) }
 
-// events are those of the model: a replica goes when another is Ready.
+// events returns the model's events. An old replica stops when a new one is Ready.
 func (p *RestartParams) events() []connmodel.Event {
 	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: Start, How: Departure(SIGTERM)}.Events()
 }
 
-// settled is how long the fleet is watched: until the echo of the restart is over.
+// settleTime returns how long to observe: until the wave of reconnects one lifetime after the
+// restart has passed.
 func (p *RestartParams) settled() time.Duration { return p.Lifetime().Longest() + echoTail }
 
-// echoTail is what the echo comes later than a life: the time in which the proxies
-// were cut and found another replica.
+// echoTail extends that wave by the time the proxies needed to reconnect during the restart.
 const echoTail = 25 * time.Second
 
-// Script replaces all replicas and watches for an age.
+// Script replaces all replicas and observes for one connection lifetime.
 func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*RestartParams)
 	return p.Fleet.Script(ctx, st, Stimulus{
@@ -101,8 +103,8 @@ func (RestartScenario) Script(ctx context.Context, params any, st *driver.Stage)
 	})
 }
 
-// Predict plays the model with nominal start times; its claims play it with the
-// recorded ones.
+// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// recorded times.
 func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*RestartParams)
 	n, err := p.Nominal(p.events())
@@ -112,8 +114,8 @@ func (RestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	k := NewKey(p.Fleet, in)
 	typical, longest := n.OutageTexts()
 	out := k.Prediction(in.Guards, n)
-	// New replicas get Ready before old ones leave, and not all at the same time: for
-	// that moment the nominal instants say nothing.
+	// New replicas become Ready at different times while old ones still run, so nominal times
+	// cannot predict this peak.
 	for i := range out.Guards {
 		if out.Guards[i].ID == HottestGuard {
 			out.Guards[i].Expected = nil

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// ScaleOutParams are the scenario's parameters.
+// ScaleOutParams are the parameters of istiod-scale-out.
 type ScaleOutParams struct {
 	Fleet
 	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
@@ -21,10 +21,11 @@ type ScaleOutParams struct {
 	GrowOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
 }
 
-// StepScale is the stimulus.
+// StepScale is the step that adds the replicas.
 const StepScale = "scale istiod out"
 
-// ScaleOutScenario is istiod-scale-out.
+// ScaleOutScenario implements istiod-scale-out: istiod gets more replicas, but connections move to
+// them only when they reach their maximum age.
 type ScaleOutScenario struct{ Base }
 
 var _ scenario.Scenario = ScaleOutScenario{}
@@ -59,13 +60,13 @@ func (ScaleOutScenario) Expected(params any) time.Duration {
 	return p.GrowOver.Std() + p.Fleet.Expected(p.Settled(p.events()))
 }
 
-// events are those of the model, after the stimulus.
+// events returns the model's events, timed from the scale-out.
 func (p *ScaleOutParams) events() []connmodel.Event {
 	ready := slices.Repeat([]time.Duration{Start}, p.To-p.Replicas)
 	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
 }
 
-// Script scales istiod out, and lets proxies come meanwhile.
+// Script scales istiod out and optionally adds proxies at the same time.
 func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*ScaleOutParams)
 	return p.Fleet.Script(ctx, st, Stimulus{
@@ -79,8 +80,8 @@ func (ScaleOutScenario) Script(ctx context.Context, params any, st *driver.Stage
 	})
 }
 
-// Predict plays the model with nominal start times; its claims play it with the
-// recorded ones.
+// Predict simulates the scenario with nominal startup times. Its claims are evaluated with the
+// recorded times.
 func (ScaleOutScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*ScaleOutParams)
 	n, err := p.Nominal(p.events())

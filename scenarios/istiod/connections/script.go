@@ -7,32 +7,32 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Limits of a script's waiting.
+// Timeouts and margins of the script.
 const (
-	// readyLimit is what all replicas may take together until they are Ready: twenty at
-	// once took 10 s on two cores.
+	// readyLimit is the timeout for all replicas to become Ready. Twenty at once took 10 s on two
+	// cores.
 	readyLimit = 3 * time.Minute
-	// margin is what is watched after the model's fleet is even again: the five seconds
-	// that it takes to say so, and as much as replicas may be Ready later than nominal.
+	// margin is the extra observation time after the model rebalances. It covers the five samples
+	// needed to confirm that, and replicas that start more slowly than nominal.
 	margin = 15 * time.Second
 )
 
-// Stimulus is what a scenario does to the fleet, in a step of its own.
+// Action is the change that a scenario makes to istiod, run as its own script step.
 type Stimulus struct {
 	Step string
-	// Do begins it. It need not wait for replicas: that is what follows.
+	// Do starts the change. It need not wait for replicas; the next step does.
 	Do func(ctx context.Context, st *driver.Stage) error
-	// Replicas is how many there are when it is over.
+	// Replicas is the number of replicas after the change.
 	Replicas int
-	// Settled is how long after that the model's fleet is even again.
+	// SettleTime is how long the model then takes to rebalance.
 	Settled time.Duration
 }
 
-// StepReady is when the replicas of after the stimulus get Ready.
+// StepReady is the step that waits for the replicas to be Ready after the action.
 const StepReady = "replicas get ready"
 
-// Script brings istiod and the proxies up, does what is to be done, and watches until
-// the model's fleet is even again.
+// Script starts istiod and the proxies, runs the action, and observes until the connections should
+// be balanced again.
 func (f Fleet) Script(ctx context.Context, st *driver.Stage, s Stimulus) error {
 	cp := st.ControlPlane
 	watch := f.Watch.Std()
@@ -57,8 +57,8 @@ func (f Fleet) Script(ctx context.Context, st *driver.Stage, s Stimulus) error {
 	return cp.Disconnect(ctx)
 }
 
-// Expected is how long the script takes if the replicas take what is nominal. Of the ramp, which
-// is seconds, half is left out: the estimate is in the hash of a plan, which pipelines pin.
+// Expected estimates the script's duration with nominal startup times. It omits half of the ramp, a
+// few seconds, because the estimate is part of the plan hash that pipelines pin.
 func (f Fleet) Expected(settled time.Duration) time.Duration {
 	watch := f.Watch.Std()
 	if watch == 0 {

@@ -2,7 +2,7 @@ package connections
 
 import "reckon.dev/reckon/harness/recording/series"
 
-// Steps of every script.
+// Steps that all connection scenarios share.
 const (
 	StepDeploy  = "start istiod"
 	StepConnect = "connect the proxies"
@@ -10,9 +10,8 @@ const (
 	StepWatch   = "watch"
 )
 
-// window is the part of the run that the model is played over. A fleet that begins
-// together is followed from its begin; one in equilibrium is at any time as it was
-// before.
+// window returns the part of the run that the model simulates. With StartTogether it includes the
+// initial connects. An equilibrium does not change over time, so it starts at the steady step.
 func (f Fleet) window() series.Window {
 	if f.Start == Together {
 		return series.Window{From: StepConnect, To: StepWatch}

@@ -7,21 +7,21 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 )
 
-// worst are the worst values of the guards' series.
+// guardPeaks holds the predicted peak of each guard's series.
 type worst struct {
 	without float64 // percent of the proxies
-	hottest float64 // a ratio
+	hottest float64 // highest connection count over the mean
 }
 
 const (
-	// worstRuns is how many runs of the model it is the median of.
+	// worstRuns is the number of model runs whose median gives the peaks.
 	worstRuns = 51
-	// glance is between two readings: what is over sooner is no worst value.
+	// peakSampleInterval is the sampling interval. Shorter spikes do not count as peaks.
 	glance = 100 * time.Millisecond
 )
 
-// worstOf plays the plan, and reads it from a time on until it only gets better: a
-// reading after the last event. Errors are those of the plan.
+// simulateGuardPeaks returns the median peaks between from and one sample after the last event,
+// after which the values only improve. It fails if the plan is invalid.
 func worstOf(plan connmodel.Plan, from time.Duration) (worst, error) {
 	plan.Readings = connmodel.Every(glance, plan.Settled()+reading)
 	s, err := connmodel.NewSimulator(plan)

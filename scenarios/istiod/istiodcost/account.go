@@ -9,25 +9,26 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// phase is what one part of a run took of the replica that it is about.
+// phase holds the resources that one replica used during one part of a run.
 type phase struct {
 	name, replica string
 	window        series.Window
-	// heap is the occasion on which its live heap was asked for, "" if it was not.
+	// heap is the label of the phase's live heap sample, or "" if it has none.
 	heap string
-	// known is false where the recording does not have all of it.
+	// complete is false if the recording is missing data for the phase.
 	known bool
-	// clusters are the answers with clusters that the replica has sent by the end.
+	// clusters is the number of CDS responses that the replica had sent by the end.
 	clusters float64
-	// sent is configuration in bytes, cpu time in seconds, of the phase.
+	// sent is the configuration sent during the phase, in bytes. cpu is the CPU time used, in
+	// seconds.
 	sent, cpu float64
-	// resident is what was resident at the end, peak the most that ever was, and live
-	// the live heap after it, in bytes.
+	// resident is the RSS at the end, peak the highest RSS so far, and live the live heap
+	// afterwards, all in bytes.
 	resident, peak, live float64
 	end                  time.Duration
 }
 
-// phases are those that something is known of, in order.
+// phases returns the measured phases in order, without their values.
 func phases() []phase {
 	in := func(step string) series.Window { return series.Window{From: step, To: step} }
 	return []phase{
@@ -38,7 +39,7 @@ func phases() []phase {
 	}
 }
 
-// Places of the phases.
+// Indexes into the result of phases.
 const (
 	idle = iota
 	ramp
@@ -46,7 +47,7 @@ const (
 	burst
 )
 
-// measure reads the phases off a recording.
+// measure returns the phases with their values from a recording.
 func measure(set *series.Set) []phase {
 	out := phases()
 	for i := range out {
@@ -66,7 +67,7 @@ func (p *phase) read(set *series.Set) {
 		p.known = p.known && ok
 		return v
 	}
-	// since is what a counter has grown by; one that is not there has counted nothing.
+	// since returns a counter's increase during the phase. A missing counter counts as 0.
 	since := func(name string) float64 {
 		before, _ := at(set, name, in.From)
 		after, _ := at(set, name, in.To)
@@ -78,7 +79,7 @@ func (p *phase) read(set *series.Set) {
 	for _, typ := range sentOrder {
 		p.sent += since(sentName(p.replica, typ))
 	}
-	if p.name != phases()[idle].name { // counters appear when they first count
+	if p.name != phases()[idle].name { // istiod exports a counter only after its first increment
 		p.clusters = need(clustersName(p.replica), in.To)
 	}
 	if p.heap != "" {
@@ -95,8 +96,8 @@ func at(set *series.Set, name string, t time.Duration) (float64, bool) {
 	return point.Value.Num, ok
 }
 
-// Measure is what a recording says of istiod's memory under a load; ok is false where it
-// does not have all of it. The set must have been read with the scenario's definitions.
+// Measure extracts istiod's memory and CPU use under a load from a recording. ok is false if data
+// is missing. set must have been read with this scenario's definitions.
 func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
 	all := measure(set)
 	for _, p := range all {
@@ -111,11 +112,11 @@ func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measur
 	}, true
 }
 
-// answers: each proxy was sent its clusters when it connected, once more by the push, and
-// when it connected to the second istiod. Beside that it tells what each phase took.
+// pushCountCheck checks that each proxy got one CDS response on connecting, one for the full push,
+// and one from the second istiod. Its finding includes each phase's resource use.
 type answers struct{ proxies int }
 
-// want is how many answers with clusters a replica has sent at the end of each phase.
+// want returns the expected number of CDS responses from the replica at the end of each phase.
 func (a answers) want() [4]float64 {
 	n := float64(a.proxies)
 	return [4]float64{ramp: n, push: 2 * n, burst: n}
@@ -152,7 +153,7 @@ func (a answers) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// table is what the phases took.
+// table returns the resource use of each phase.
 func (a answers) table(all []phase) *judge.Table {
 	t := &judge.Table{
 		Title: "what each phase took",

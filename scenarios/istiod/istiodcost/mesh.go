@@ -17,17 +17,16 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// proxiesNamespace is the one that the fleet's proxies say they are in
-// (xdsfleet.Config.Namespace).
+// proxiesNamespace is the namespace that the simulated proxies report (xdsfleet.Config.Namespace).
 const proxiesNamespace = "mesh"
 
-// rootNamespace of the mesh: what is configured there is for all proxies.
+// rootNamespace is Istio's root namespace. Configuration in it applies to all proxies.
 const rootNamespace = "istio-system"
 
-// writers is how many objects are written at a time.
+// writers is the number of concurrent API writes.
 const writers = 16
 
-// namespaceOf is the namespace of a service: they take turns, the proxies' own first.
+// namespaceOf assigns services to namespaces round-robin, starting with the proxies' namespace.
 func (p *Params) namespaceOf(service int) string {
 	if n := service % p.Namespaces; n > 0 {
 		return fmt.Sprintf("%s-%d", proxiesNamespace, n)
@@ -35,8 +34,8 @@ func (p *Params) namespaceOf(service int) string {
 	return proxiesNamespace
 }
 
-// writeMesh writes namespaces, services with their endpoints, and what proxies are
-// told of, before there is an istiod.
+// writeMesh creates the namespaces, Services, EndpointSlices and optional Sidecar before istiod
+// starts.
 func (p *Params) writeMesh(ctx context.Context, st *driver.Stage) error {
 	for i := range p.Namespaces {
 		if err := st.Client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: p.namespaceOf(i)}}); err != nil {
@@ -65,14 +64,14 @@ func (p *Params) writeMesh(ctx context.Context, st *driver.Stage) error {
 
 func serviceName(i int) string { return fmt.Sprintf("service-%d", i) }
 
-// port of each service. Its name makes it one of HTTP, so that all services share one
-// listener, as most of a mesh's do.
+// The port of every Service. Its name marks it as HTTP, so all Services share one listener, as in a
+// typical mesh.
 const (
 	portName = "http"
 	port     = 8080
 )
 
-// service has no selector: nobody but the script writes its endpoints.
+// service returns a Service without a selector, so that only the script writes its endpoints.
 func (p *Params) service(i int) *corev1.Service {
 	return &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: serviceName(i), Namespace: p.namespaceOf(i)},
@@ -80,7 +79,7 @@ func (p *Params) service(i int) *corev1.Service {
 	}
 }
 
-// slice has the endpoints of a service, without pods behind them.
+// slice returns a Service's EndpointSlice. No pods back its endpoints.
 func (p *Params) slice(i int) *discoveryv1.EndpointSlice {
 	s := &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Name: serviceName(i), Namespace: p.namespaceOf(i), Labels: map[string]string{
@@ -97,23 +96,22 @@ func (p *Params) slice(i int) *discoveryv1.EndpointSlice {
 	return s
 }
 
-// address of an endpoint: each has its own, and none is a proxy's (10.128.0.0/9).
+// address returns a unique endpoint IP outside the proxies' range, 10.128.0.0/9.
 func address(endpoint int) string {
 	return netip.AddrFrom4([4]byte{10, 64, byte(endpoint >> 8), byte(endpoint)}).String()
 }
 
-// ownNamespaceOnly lets proxies see the services of their own namespace alone.
+// ownNamespaceOnly returns a Sidecar that limits proxies to the Services of their own namespace.
 func ownNamespaceOnly() *unstructured.Unstructured {
 	return istioObject("v1", "Sidecar", proxiesNamespace, map[string]any{
 		"egress": []any{map[string]any{"hosts": []any{"./*"}}},
 	})
 }
 
-// pushOfAll is a change that has every sidecar sent all of its clusters, endpoints,
-// listeners and routes: none of their generators skips filters, and none knows what of
-// it a filter of the root namespace may change (pilot/pkg/xds/cds.go:34, eds.go:103,
-// lds.go:35 and rds.go:32, istio 1.31). It is for gateways, so that what is sent is what
-// they have.
+// fullPushFilter returns an EnvoyFilter that triggers a full push of clusters, endpoints, listeners
+// and routes to every sidecar. None of those generators skips EnvoyFilter changes or knows what a
+// filter in the root namespace affects (pilot/pkg/xds/cds.go:34, eds.go:103, lds.go:35 and
+// rds.go:32, istio 1.31). It matches only gateways, so the sidecars' configuration stays the same.
 func pushOfAll() *unstructured.Unstructured {
 	return istioObject("v1alpha3", "EnvoyFilter", rootNamespace, map[string]any{
 		"configPatches": []any{map[string]any{

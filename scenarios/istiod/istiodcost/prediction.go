@@ -11,22 +11,22 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Model is what reports call the model.
+// ModelName is the name of the model in reports.
 const Model = "memory laws"
 
-// MemoryGuard is the limit on what is resident of any replica, in MB.
+// MemoryGuard is the ID of the guard on any replica's resident memory, in MB.
 const MemoryGuard = "memory"
 
-// usualMemory is what the chart asks for each istiod: 2048 Mi (manifests/charts/
-// istio-control/istio-discovery/values.yaml, 1.31). It sets no limit.
+// defaultMemoryLimit is the chart's memory request for istiod, 2048Mi
+// (manifests/charts/istio-control/istio-discovery/values.yaml, 1.31). The chart sets no limit.
 const usualMemory = 2048 << 20 / mega
 
-// Guards lists the guards with a sentence each.
+// Guards returns the description of each guard by ID.
 func (Scenario) Guards() map[string]string {
 	return map[string]string{MemoryGuard: "memory of an istiod in MB, the program's own text included: what a limit of its pod has to leave room for"}
 }
 
-// Basis of claims.
+// Source references for the claims.
 const (
 	basisLaw    = "fitted law: istiod 1.31, least squares of relative errors over the committed recordings of istiod-cost, with the interval for one more measurement"
 	basisAnswer = "pilot/pkg/xds/delta.go:310 (1.31): a proxy that connects is sent what it asks for at once"
@@ -34,7 +34,8 @@ const (
 	basisHeap   = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
 )
 
-// Predict makes the answer key: counts that the script decides, and memory by the laws.
+// Predict returns the expected counts, which follow from the script, and the expected memory use,
+// which comes from the fitted laws.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	laws, err := committed()
 	if err != nil && !errors.Is(err, memmodel.ErrTooFew) {
@@ -43,10 +44,11 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return in.Params.(*Params).key(in.Guards, laws), nil
 }
 
-// laws are those of all quantities, nil if there are none.
+// memoryLaws holds the fitted formula for each memory quantity. It is nil if there are too few
+// measurements.
 type laws map[memmodel.Quantity]memmodel.Law
 
-// key is the answer key, with claims about memory where there are laws.
+// predict builds the prediction. It includes memory claims only if laws is not nil.
 func (p *Params) key(limits map[string]float64, laws laws) judge.Prediction {
 	out := judge.Prediction{
 		Model: Model, Definitions: definitions(), Chart: chart(),
@@ -69,7 +71,7 @@ func (p *Params) key(limits map[string]float64, laws laws) judge.Prediction {
 	return out
 }
 
-// clusterServices is how many services an empty cluster may have.
+// clusterServices is the maximum number of Services in an empty cluster.
 const clusterServices = 3
 
 func (p *Params) connected(id, sentence, step string) judge.Claim {
@@ -78,7 +80,7 @@ func (p *Params) connected(id, sentence, step string) judge.Claim {
 		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Least, Low: n, High: n, Unit: "proxies", Window: series.Window{From: step, To: step}}}
 }
 
-// committed are the laws of the committed measurements.
+// committedLaws fits the laws to the measurements committed to the repository.
 func committed() (laws, error) {
 	all, err := memmodel.Measurements()
 	if err != nil {
@@ -99,8 +101,8 @@ func lawsOf(all []memmodel.Measurement) (laws, error) {
 	return out, nil
 }
 
-// memoryClaims hold what was measured against the intervals of the laws. Of an istiod
-// that is held back they give the upper end only.
+// memoryClaims compares measured memory with the laws' prediction intervals. With a request or
+// memory limit on istiod, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws laws) []judge.Claim {
 	claim := func(id, sentence string, q memmodel.Quantity, of, step string, basis ...string) judge.Claim {
 		in := laws[q].Predict(p.load(), judge.DefaultLevel)
@@ -122,7 +124,8 @@ func (p *Params) memoryClaims(laws laws) []judge.Claim {
 	}
 }
 
-// oneByOne is a bound that holds unless proxies pile up, as they do on a machine that is too slow.
+// rampCheck is a bound that is not enforced when a slow machine makes the proxies connect in
+// bursts.
 type oneByOne struct{ judge.Bound }
 
 func (c oneByOne) Eval(set *series.Set) (judge.Finding, error) {
@@ -158,10 +161,10 @@ func (p *Params) notes() []string {
 	return out
 }
 
-// confidence is the level of intervals of coefficients, which people read.
+// confidence is the confidence level of the intervals shown in tables.
 const confidence = 0.95
 
-// tables are the laws, and what they say of the parameters.
+// tables returns the predicted memory for these parameters, and the laws' coefficients.
 func (p *Params) tables(laws laws) []judge.Table {
 	names := memmodel.TermNames()
 	terms := judge.Table{Title: "the laws, with intervals at 95 %", Head: append([]string{"law"}, append(names[:], "exponent", "scatter")...)}

@@ -1,6 +1,6 @@
-// Package istiodcost is the scenario istiod-cost: how much memory and CPU a replica of
-// istiod takes for its connections and for the endpoints of the mesh, when proxies come
-// one by one, when all are sent everything at once, and when all come at once.
+// Package istiodcost implements the scenario istiod-cost. It measures an istiod replica's memory
+// and CPU use by number of connections and endpoints, during a slow ramp of proxies, a full push,
+// and a reconnect of all proxies at once.
 package istiodcost
 
 import (
@@ -14,11 +14,11 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// What proxies are told of.
+// Values of Params.Scope, which selects the Services that proxies receive.
 const (
-	// All: every service of the mesh, as without a Sidecar resource.
+	// ScopeAll sends every Service in the mesh, as without a Sidecar resource.
 	All = "all"
-	// Namespace: those of their own namespace, by a Sidecar resource.
+	// ScopeNamespace uses a Sidecar resource to send only the Services of the proxies' namespace.
 	Namespace = "namespace"
 )
 
@@ -34,10 +34,10 @@ type Params struct {
 	Limit        int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"memory limit in MiB, of which istiod is told as in a pod (GOMEMLIMIT is nine tenths of it); 0: none"`
 }
 
-// atOnce is a request limit that lets all proxies of a burst in at once.
+// unlimitedRequestRate is a request limit high enough to admit all proxies at once.
 const atOnce = 1000
 
-// Scenario is istiod-cost.
+// Scenario implements istiod-cost.
 type Scenario struct{}
 
 var (
@@ -51,7 +51,7 @@ func (Scenario) Summary() string {
 	return "connect proxies to one istiod slowly, push everything, then let all come at once: what memory and CPU does it take?"
 }
 
-// Needs hands on processes: nobody can ask a pod for its live heap.
+// Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
 func (Scenario) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedMesh, cluster.Processes}
 }
@@ -70,15 +70,16 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// services is how many services have the endpoints.
+// services returns the number of Services needed for the endpoints.
 func (p *Params) services() int { return (p.Endpoints + p.PerService - 1) / p.PerService }
 
-// endpointsOf is how many endpoints a service has: the last may have fewer.
+// endpointsOf returns the number of endpoints of a Service. The last may have fewer than
+// PerService.
 func (p *Params) endpointsOf(service int) int {
 	return min(p.PerService, p.Endpoints-service*p.PerService)
 }
 
-// load is what the first istiod's memory is for, once all proxies are connected.
+// load returns the memory model's input when all proxies are connected.
 func (p *Params) load() memmodel.Load {
 	l := memmodel.Load{Connections: p.Connections, Endpoints: p.Endpoints, Visible: p.Endpoints}
 	if p.Scope == Namespace {
@@ -90,24 +91,24 @@ func (p *Params) load() memmodel.Load {
 	return l
 }
 
-// unhindered says whether istiod does what the laws were measured of: it admits all
-// proxies at once, and collects garbage when it likes to.
+// isUnconstrained reports whether istiod runs as it did when the laws were measured: admitting all
+// proxies at once, with no memory limit.
 func (p *Params) unhindered() bool { return p.Limit == 0 && p.RequestLimit >= atOnce }
 
-// istiod is how the replicas are run. Connections stay until the script ends them.
+// istiod returns the replicas' settings. Connections stay open until the script ends them.
 func (p *Params) istiod() component.Istiod {
 	return component.Istiod{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
 }
 
-// rampTime is how long the proxies take to come one by one.
+// rampTime returns the duration of the slow ramp.
 func (p *Params) rampTime() time.Duration {
 	return time.Duration(p.Connections) * time.Second / time.Duration(p.Ramp)
 }
 
-// Costs of nominal runs, of which only the length of the script is told.
+// Typical costs, used only to estimate the script's duration.
 const (
-	writeTime  = 3 * time.Millisecond  // of a service and its endpoints
-	answerTime = 10 * time.Microsecond // of CPU, of a connection and an endpoint
+	writeTime  = 3 * time.Millisecond  // per Service with its endpoints
+	answerTime = 10 * time.Microsecond // CPU time per connection and endpoint
 )
 
 func (Scenario) Expected(params any) time.Duration {
@@ -117,7 +118,7 @@ func (Scenario) Expected(params any) time.Duration {
 	return time.Duration(p.services())*writeTime + 2*connections.Start + p.rampTime() + 2*sent + p.admission() + 4*quiet + 3*sampled
 }
 
-// admission is how long istiod takes to admit all proxies at once.
+// admission returns how long istiod needs to admit all proxies at its request limit.
 func (p *Params) admission() time.Duration {
 	limit := p.RequestLimit
 	if limit == 0 {

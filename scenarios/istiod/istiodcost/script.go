@@ -30,7 +30,7 @@ const (
 	both   = 2
 )
 
-// Occasions on which the live heap is asked for, in the recording.
+// Labels of the live heap samples in the recording.
 const (
 	heapIdle = "idle"
 	heapRamp = "after the slow ramp"
@@ -38,21 +38,21 @@ const (
 )
 
 const (
-	// readyLimit and quietLimit are far beyond what a busy machine takes.
+	// readyLimit and quietLimit are timeouts, far above what a busy machine needs.
 	readyLimit = 3 * time.Minute
 	quietLimit = 5 * time.Minute
-	// quiet is how long istiod sends nothing before a phase is over: a push begins 0.1 s
-	// after a change, or a second when it is busy (PILOT_DEBOUNCE_AFTER).
+	// quietPeriod is how long istiod must send nothing for a phase to end. A push starts 0.1 s
+	// after a change (PILOT_DEBOUNCE_AFTER), or about a second on a busy machine.
 	quiet = 3 * time.Second
-	// sampled is how long it takes until what a phase cost is in the samples.
+	// sampleDelay is how long it takes for a phase's cost to show in the samples.
 	sampled = 3 * time.Second
 )
 
-// errOthers: what is recorded of the replicas is looked for by their names.
+// errUnexpectedReplicas is an error because the series select replicas by name.
 var errOthers = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
 
-// Script has a fresh istiod for the slow ramp with the push after it, and another for the
-// burst: the most memory that a process ever had says nothing of what came after.
+// Script uses one fresh istiod for the ramp and the push, and another for the burst, because a
+// process's earlier memory peak would hide a later one.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p, cp := params.(*Params), st.ControlPlane
 	limit := st.Patience(quietLimit)
@@ -91,7 +91,7 @@ func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error 
 	return cp.Disconnect(ctx)
 }
 
-// then does one thing after the other.
+// then returns a function that runs do and, if it succeeds, after.
 func then(do, after func(ctx context.Context) error) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		if err := do(ctx); err != nil {
@@ -101,8 +101,7 @@ func then(do, after func(ctx context.Context) error) func(ctx context.Context) e
 	}
 }
 
-// collect has a replica collect its garbage, and lets the CPU that this takes be sampled
-// before anything else is done.
+// forceGC triggers a garbage collection in a replica and waits until its CPU cost has been sampled.
 func collect(ctx context.Context, st *driver.Stage, replica, occasion string) error {
 	if there := st.ControlPlane.Replicas(); len(there) != 1 || there[0] != replica {
 		return errOthers

@@ -7,12 +7,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// mega makes MB of bytes.
+// mega is the number of bytes in a MB.
 const mega = 1e6
 
 // Names of series.
 const (
-	// heldName is what is resident of whichever replica was sampled last, in MB.
+	// memoryName is the RSS of the most recently sampled replica, in MB.
 	heldName     = "memory"
 	servicesName = "services"
 )
@@ -25,7 +25,7 @@ func liveName(occasion string) string    { return "heap.live." + occasion }
 
 func sentName(replica, typ string) string { return fmt.Sprintf("sent.%s.%s", typ, replica) }
 
-// sentTypes are the types of configuration that a proxy asks for, as metrics call them.
+// sentTypes maps each xDS type to the type URL that labels istiod's metrics.
 var sentTypes = map[string]string{
 	"clusters":  "type.googleapis.com/envoy.config.cluster.v3.Cluster",
 	"endpoints": "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment",
@@ -33,7 +33,7 @@ var sentTypes = map[string]string{
 	"routes":    "type.googleapis.com/envoy.config.route.v3.RouteConfiguration",
 }
 
-// definitions are all that the answer key reads.
+// definitions returns all series that the prediction uses.
 func definitions() []series.Definition {
 	var out []series.Definition
 	for _, d := range series.FleetDefinitions() {
@@ -48,7 +48,7 @@ func definitions() []series.Definition {
 		}
 		return from
 	}
-	// inMB are two series: bytes as they were sampled, and MB of them.
+	// inMB defines a series of sampled bytes and a derived one in MB.
 	inMB := func(name, doc string, from *series.FromSample) {
 		raw := name + ".bytes"
 		out = append(out,
@@ -73,5 +73,5 @@ func definitions() []series.Definition {
 	return append(out, series.Definition{Name: servicesName, Unit: "services", Doc: "services that " + first + " knows", Sample: of("pilot_services", "replica", first)})
 }
 
-// sentOrder is the order in which a proxy asks.
+// sentOrder lists the xDS types in the order in which a proxy requests them.
 var sentOrder = []string{"clusters", "endpoints", "listeners", "routes"}

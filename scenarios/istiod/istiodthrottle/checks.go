@@ -11,14 +11,14 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// key is the answer key of one cell.
+// claimBuilder builds and evaluates the claims of one cell.
 type key struct {
 	params *Params
-	// pods: the counts are those that kubelets read.
+	// pods is true if the CPU counters come from the kubelet instead of a local cgroup.
 	pods bool
 }
 
-// check holds a part of a recording against the key.
+// windowCheck evaluates a function over one window of the recording.
 type check struct {
 	predicted string
 	window    series.Window
@@ -37,7 +37,7 @@ func (c check) Eval(set *series.Set) (judge.Finding, error) {
 	return c.eval(set, in)
 }
 
-// procs: GOMAXPROCS is one number throughout.
+// checkProcs checks that GOMAXPROCS has the expected value throughout.
 func (k key) procs(set *series.Set, in series.Interval) (judge.Finding, error) {
 	s, err := set.Get(procs)
 	if err != nil {
@@ -64,27 +64,27 @@ func (k key) procs(set *series.Set, in series.Interval) (judge.Finding, error) {
 }
 
 const (
-	// longestSpan is over how long admissions are counted, but for no more than part of
-	// them: at the end many wait for their turn to try again. leastSpan is as short as
-	// tells one GOMAXPROCS from the next, which is one in four or five.
+	// Admissions are counted over at most maxSpan, and over at most countedFraction of the proxies,
+	// because the last ones are in backoff. minSpan is the shortest span that distinguishes
+	// adjacent GOMAXPROCS values, whose rates differ by 20 to 25 %.
 	longestSpan = 5 * time.Second
 	leastSpan   = 3 * time.Second
 	part        = 0.6
-	// admissionLag is by how much a first answer may be later than another's, while
-	// istiod is throttled and busy: it was half a second in real runs. admissionPart is
-	// what of the rate is used at least.
+	// admissionLag is how much the delay of first responses may vary while istiod is throttled;
+	// real runs showed half a second. minRateFraction is the minimum share of the request limit
+	// that must be used.
 	admissionLag  = 800 * time.Millisecond
 	admissionPart = 0.95
 )
 
-// span is the time over which admissions are counted.
+// span returns the duration over which admissions are counted.
 func (k key) span() time.Duration {
 	most := time.Duration(part * float64(k.params.Connections) / k.params.admitted() * float64(time.Second))
 	return min(longestSpan, most)
 }
 
-// admissionRange is how many are admitted within a span: one at once, and then one
-// each time that the limiter lets one pass.
+// admissionRange returns the expected number of admissions in a span: one immediately, then one per
+// token of the rate limiter.
 func (k key) admissionRange(limit float64) (low, high float64) {
 	return admissionPart * limit * k.span().Seconds(), 1 + limit*(k.span()+admissionLag).Seconds()
 }
@@ -126,7 +126,7 @@ func (k key) admissions(set *series.Set, in series.Interval) (judge.Finding, err
 	return judge.Excused(f, set, in), nil
 }
 
-// busiest is the most of some times that lie within a span.
+// maxInSpan returns the largest number of timestamps that fall within any one span.
 func busiest(at []time.Duration, span time.Duration) int {
 	slices.Sort(at)
 	most, from := 0, 0
@@ -139,8 +139,8 @@ func busiest(at []time.Duration, span time.Duration) int {
 	return most
 }
 
-// slop is by how much longer than between two readings the counts may be apart:
-// kubelets read them every 10 s or so, and are read themselves every five.
+// sampleSkew returns how much more time two counter values may cover than their sample times
+// suggest. The kubelet refreshes them about every 10 s and is scraped every 5 s.
 func (k key) slop() time.Duration {
 	if k.pods {
 		return 15 * time.Second
@@ -148,7 +148,8 @@ func (k key) slop() time.Duration {
 	return cpumodel.Period / 2
 }
 
-// counted are the readings of a window and the account that they are held against.
+// cpuSamples returns the CPU samples in a window and the model to compare them with, or an
+// inconclusive finding if data is missing.
 func (k key) counted(set *series.Set, in series.Interval) ([]reading, cpumodel.Account, *judge.Finding, error) {
 	cpus, err := machine(set)
 	if err != nil {

@@ -11,19 +11,20 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Model is what reports call the model.
+// ModelName is the name of the model in reports.
 const Model = "CPU limits"
 
-// ThrottledGuard is on the share of periods that are throttled.
+// ThrottledGuard is the ID of the guard on the percentage of throttled CFS periods.
 const ThrottledGuard = "throttling"
 
 const guardSentence = "periods of istiod's limit that are throttled, in percent of those that the kernel counts in a second"
 
-// usualThrottled is what the alert CPUThrottlingHigh of the Kubernetes mixin allows.
+// defaultThrottledLimit is the threshold of the Kubernetes mixin's CPUThrottlingHigh alert, in
+// percent.
 const usualThrottled = 25
 
-// Predict says what the limit makes of istiod. What is throttled depends on what is
-// used: its claims hold the one against the other.
+// Predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
+// use, so the claims check that the two are consistent.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	k := key{params: p, pods: in.On.Has(cluster.Kubelet)}

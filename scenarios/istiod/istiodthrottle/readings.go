@@ -26,15 +26,16 @@ const (
 	throttledShare = "cpu.throttled.share"
 )
 
-// histogram is one of istiod's, as series of its sum, its count and its buckets.
+// histogram describes an istiod histogram, read as series of its sum, count and buckets.
 type histogram struct {
 	name, metric string
 	labels       map[string]string
-	// bounds are the upper ones of the buckets, in seconds.
+	// bounds are the buckets' upper bounds, in seconds.
 	bounds []float64
 }
 
-// The times that istiod tells of, in seconds (pilot/pkg/xds/monitoring.go:72 and :89, 1.31).
+// convergence and listeners return istiod's push latency histograms, in seconds
+// (pilot/pkg/xds/monitoring.go:72 and :89, 1.31).
 func convergence() histogram {
 	return histogram{"convergence", "pilot_proxy_convergence_time", nil, []float64{0.1, 0.5, 1, 3, 5, 10, 20, 30}}
 }
@@ -80,13 +81,14 @@ func definitions() []series.Definition {
 	return append(append(out, convergence().definitions()...), listeners().definitions()...)
 }
 
-// reading is what was counted since istiod's start.
+// cpuSample holds the CFS counters since istiod started.
 type reading struct {
 	t time.Duration
 	cpumodel.Count
 }
 
-// readings are those of a step, in order; why says what the recording lacks.
+// readCPUSamples returns the CPU samples in an interval, in order. If they are unusable, why gives
+// the reason.
 func readings(set *series.Set, in series.Interval) (out []reading, why string, err error) {
 	states, err := set.Join(in, cpuUse, cpuPeriods, cpuThrottled, cpuLost)
 	if err != nil {
@@ -113,15 +115,15 @@ func readings(set *series.Set, in series.Interval) (out []reading, why string, e
 
 func span(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
-// between is what was counted from one reading to another.
+// between returns the counter increases from a to b.
 func between(a, b reading) cpumodel.Count {
 	return cpumodel.Count{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
 }
 
 func whole(rs []reading) cpumodel.Count { return between(rs[0], rs[len(rs)-1]) }
 
-// stretches cuts readings into parts of at least so long, and returns the readings
-// between which they are.
+// splitSpans splits the samples into consecutive spans of at least the given length, and returns
+// the first and last sample of each.
 func stretches(rs []reading, least time.Duration) [][2]reading {
 	var out [][2]reading
 	from := rs[0]
@@ -134,7 +136,8 @@ func stretches(rs []reading, least time.Duration) [][2]reading {
 	return out
 }
 
-// computed are the rates of each second, from the quiet to the end.
+// computed returns the per-second CPU use and throttled share from the quiet step through the push
+// step.
 func computed(set *series.Set) []*series.Series {
 	use := &series.Series{Name: useRate, Unit: "cores", Doc: "CPU that istiod used in a second"}
 	share := &series.Series{Name: throttledShare, Unit: "%", Doc: "periods of a second that were throttled, of those that were counted"}
@@ -165,8 +168,8 @@ func percent(part, of int64) float64 {
 	return 100 * float64(part) / float64(of)
 }
 
-// quantile says between which bounds a quantile of what a histogram counted in an
-// interval lies, and how many that were.
+// quantile returns the bucket range that contains quantile q during the interval, and the number of
+// observations.
 func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (text string, n float64, err error) {
 	if n, err = growth(set, h.count(), in); err != nil || n == 0 {
 		return "-", n, err
@@ -185,7 +188,7 @@ func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (tex
 	return "more than " + seconds(below), n, nil
 }
 
-// mean is that of what it counted in an interval.
+// mean returns the formatted mean of the observations in the interval.
 func (h histogram) mean(set *series.Set, in series.Interval) (string, error) {
 	sum, err := growth(set, h.sum(), in)
 	if err != nil {
@@ -198,7 +201,8 @@ func (h histogram) mean(set *series.Set, in series.Interval) (string, error) {
 	return seconds(sum / n), nil
 }
 
-// growth of a counter. It is exported from its first count on, and was 0 before.
+// increase returns a counter's increase over the interval. A counter that is not yet exported
+// counts as 0.
 func growth(set *series.Set, name string, in series.Interval) (float64, error) {
 	s, err := set.Get(name)
 	if err != nil {
@@ -209,7 +213,7 @@ func growth(set *series.Set, name string, in series.Interval) (float64, error) {
 	return to.Value.Num - from.Value.Num, nil
 }
 
-// machine is how many CPUs there are, 0 if the recording does not tell.
+// machineCPUs returns the machine's CPU count, or 0 if it was not recorded.
 func machine(set *series.Set) (int, error) {
 	s, err := set.Get(cpus)
 	if err != nil {

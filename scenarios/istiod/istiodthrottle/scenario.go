@@ -1,6 +1,6 @@
-// Package istiodthrottle is the scenario istiod-throttle: an istiod with a limit on
-// CPU pushes changes of configuration to many proxies. What is used in a second says
-// little of how often the kernel holds it up.
+// Package istiodthrottle implements the scenario istiod-throttle, in which an istiod with a CPU
+// limit pushes configuration changes to many proxies. It shows that average CPU use is a poor
+// indicator of CFS throttling.
 package istiodthrottle
 
 import (
@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// Who sets GOMAXPROCS.
+// Values of Params.Procs: GOMAXPROCS is set by the Helm chart or by the Go runtime.
 const (
 	Chart   = "chart"
 	Runtime = "runtime"
@@ -39,7 +39,7 @@ const (
 	StepRest     = "rest"
 )
 
-// Scenario is istiod-throttle.
+// Scenario implements istiod-throttle.
 type Scenario struct{ connections.Base }
 
 var (
@@ -53,12 +53,13 @@ func (Scenario) Summary() string {
 	return "push changes from an istiod with a limit on CPU: how often is it throttled, and what does its use say of that?"
 }
 
-// Guards lists the guard with a sentence.
+// Guards returns the description of each guard by ID.
 func (Scenario) Guards() map[string]string {
 	return map[string]string{ThrottledGuard: guardSentence}
 }
 
-// Needs a process where the chart has no say.
+// Needs requires a local process if the Go runtime is to set GOMAXPROCS, because the chart always
+// sets it.
 func (Scenario) Needs(params any) cluster.Capabilities {
 	needs := cluster.Capabilities{cluster.ScriptedMesh}
 	if params.(*Params).Procs == Runtime {
@@ -74,12 +75,12 @@ func (Scenario) Defaults() any {
 	}
 }
 
-// Bounds of the parameters that no tag can say.
+// Parameter bounds that struct tags cannot express.
 const (
 	leastCPU = 300 * cpumodel.Core / 1000
 	mostCPU  = 16 * cpumodel.Core
-	// leastEvery is twice as long as istiod waits for more changes (PILOT_DEBOUNCE_AFTER),
-	// so that each is a push of its own.
+	// minEvery is twice istiod's debounce time (PILOT_DEBOUNCE_AFTER), so that each change causes
+	// its own push.
 	leastEvery = 200 * time.Millisecond
 	leastPush  = 5 * time.Second
 )
@@ -101,10 +102,10 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// admitted is how many new streams a second istiod admits.
+// admissionRate returns the number of new streams per second that istiod admits.
 func (p *Params) admitted() float64 { return connmodel.RequestLimit(p.procs(mostCPUs)) }
 
-// procs is GOMAXPROCS on a machine of so many CPUs.
+// procs returns GOMAXPROCS on a machine with the given number of CPUs.
 func (p *Params) procs(cpus int) int {
 	if p.Procs == Runtime {
 		return p.CPU.RuntimeProcs(cpus)
@@ -112,19 +113,19 @@ func (p *Params) procs(cpus int) int {
 	return p.CPU.ChartProcs()
 }
 
-// mostCPUs is a machine on which nothing but the limit decides over GOMAXPROCS.
+// maxCPUs is a CPU count high enough that only the CPU limit determines GOMAXPROCS.
 const mostCPUs = int(mostCPU / cpumodel.Core)
 
 func (p *Params) istiod() component.Istiod {
 	return component.Istiod{Replicas: 1, CPULimit: int(p.CPU), OwnProcs: p.Procs == Runtime}
 }
 
-// Expected is how long the script takes.
+// Expected returns the estimated duration of the script.
 func (Scenario) Expected(params any) time.Duration {
 	p := params.(*Params)
 	ramp := time.Duration(float64(p.Connections) / p.admitted() * float64(time.Second))
 	return 2*connections.Start + ramp + time.Duration(p.Services)*writeTime + p.Quiet.Std() + p.Push.Std() + rest
 }
 
-// writeTime is about what writing a ServiceEntry takes.
+// writeTime is the approximate time to create a ServiceEntry.
 const writeTime = 10 * time.Millisecond

@@ -16,11 +16,11 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// rest is how long the last push is waited for.
+// finalWait is how long the script waits for the last push.
 const rest = 2 * time.Second
 
-// Script starts one istiod with a limit, connects the proxies at once, lets them be,
-// and then changes a ServiceEntry again and again.
+// Script starts one istiod with a CPU limit, connects all proxies at once, waits, and then changes
+// a ServiceEntry repeatedly.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	cp := st.ControlPlane
@@ -58,11 +58,11 @@ func (p *Params) write(ctx context.Context, st *driver.Stage) error {
 	return nil
 }
 
-// changes is how many there are.
+// changes returns the number of ServiceEntry changes in the push step.
 func (p *Params) changes() int { return int(p.Push.Std() / p.Every.Std()) }
 
-// push changes the first ServiceEntry at whole intervals since its begin, whatever a
-// change takes.
+// push changes the first ServiceEntry on a fixed schedule, regardless of how long each change
+// takes.
 func (p *Params) push(ctx context.Context, st *driver.Stage) error {
 	service, err := newService(st.Namespace, 0)
 	if err != nil {
@@ -81,8 +81,8 @@ func (p *Params) push(ctx context.Context, st *driver.Stage) error {
 	return until(p.Push.Std())
 }
 
-// change gives a ServiceEntry another port: a change of clusters, endpoints and
-// listeners of all proxies.
+// change toggles a ServiceEntry's port, which changes every proxy's clusters, endpoints and
+// listeners.
 func change(ctx context.Context, c client.Client, service *unstructured.Unstructured, i int) error {
 	const first = 9001
 	patch, err := json.Marshal(map[string]any{"spec": map[string]any{"ports": []any{
@@ -97,8 +97,7 @@ func change(ctx context.Context, c client.Client, service *unstructured.Unstruct
 	return nil
 }
 
-// newService is a ServiceEntry with an address of its own, of those that Istio gives
-// to services without any.
+// newService returns a ServiceEntry with a unique address from Istio's auto-allocation range.
 func newService(namespace string, i int) (*unstructured.Unstructured, error) {
 	file, err := manifests.Files.Open("istiod/service.yaml")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// measured are the series of the table beside those of the limit.
+// measured returns the names of the histogram series that the results table needs.
 func (k key) measured() []string {
 	var out []string
 	for _, h := range []histogram{convergence(), listeners()} {
@@ -23,13 +23,13 @@ func (k key) measured() []string {
 	return out
 }
 
-// row is one thing that was measured in a step.
+// row is one measurement in the results table.
 type row struct {
 	name  string
 	value func(m *measures) (string, error)
 }
 
-// measures are those of one step.
+// stepData holds the samples of one script step.
 type measures struct {
 	set     *series.Set
 	in      series.Interval
@@ -38,7 +38,7 @@ type measures struct {
 	account cpumodel.Account
 }
 
-// table tells what was measured, in the quiet and while changes are pushed.
+// table returns the measurements of the quiet and push steps.
 func (k key) table(set *series.Set, account cpumodel.Account) (*judge.Table, error) {
 	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs), Head: []string{"what", StepQuiet, StepPush}}
 	rows := append(useRows(), append(throttleRows(), k.pushRows()...)...)
@@ -88,8 +88,8 @@ func useRows() []row {
 
 func (m *measures) rate(c cpumodel.Count) float64 { return c.Use.Seconds() / c.Span.Seconds() }
 
-// most is the highest rate of stretches of about so long; where readings are much
-// farther apart there is none.
+// peakRate returns the highest CPU use, in cores, over spans of about the given length. It returns
+// "-" if the samples are too far apart.
 func (m *measures) most(least time.Duration) string {
 	most, n := 0.0, 0
 	for _, s := range stretches(m.rs, least) {
@@ -141,12 +141,12 @@ func (k key) pushRows() []row {
 	}}}, of(convergence(), "from a push's begin until a proxy has it")...), of(listeners(), "making a proxy's listeners and sending them")...)
 }
 
-// tables are the answer key for people.
+// tables returns the prediction's explanatory tables.
 func (p *Params) tables() []judge.Table {
 	return []judge.Table{p.limits(), p.bursts(), p.compatible()}
 }
 
-// limits of the seed's question, and this one.
+// limitsTable shows istiod's derived settings for this CPU limit and for 600m, 1 and 2 cores.
 func (p *Params) limits() judge.Table {
 	t := judge.Table{Title: "what a limit makes of istiod", Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not", "PushThrottle", "streams a second"}}
 	for _, l := range sorted(p.CPU, 600, cpumodel.Core, 2*cpumodel.Core) {
@@ -158,13 +158,13 @@ func (p *Params) limits() judge.Table {
 	return t
 }
 
-// sorted are limits without doubles, the lowest first.
+// sorted returns the limits in ascending order, without duplicates.
 func sorted(limits ...cpumodel.Limit) []cpumodel.Limit {
 	slices.Sort(limits)
 	return slices.Compact(limits)
 }
 
-// bursts are what becomes of a push once a second that costs so much CPU time.
+// burstsTable shows how one push per second is throttled, for several CPU costs per push.
 func (p *Params) bursts() judge.Table {
 	n := p.procs(mostCPUs)
 	t := judge.Table{
@@ -181,8 +181,8 @@ func (p *Params) bursts() judge.Table {
 	return t
 }
 
-// compatible is up to which share of its periods a group can be throttled, over a long
-// time in which all are counted, by its use and the machine's CPUs.
+// maxThrottlingTable shows the maximum share of throttled periods by mean CPU use and machine size,
+// over a long time in which every period is active.
 func (p *Params) compatible() judge.Table {
 	machines := []int{2, 4, 8, 16}
 	t := judge.Table{Title: "the most periods that can be throttled, by use; the least is 0", Head: []string{"of the limit, mean"}}
