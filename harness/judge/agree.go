@@ -7,69 +7,68 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Agree is the three-way check: the weight in the Rollout's status, that in the
-// VirtualService, that which istiod delivered and the share that was answered are
-// the same, but for as long as each takes to follow the one before it. Where two
-// neighbours disagree for longer, the recording says why, or the claim is broken.
+// WeightAgreement checks that a traffic weight is the same at every hop: the Rollout status, the
+// VirtualService, the route that istiod delivered, and the share of responses. Each hop may lag
+// behind the previous one by its limit. A longer disagreement breaks the claim unless the recording
+// explains it.
 type Agree struct {
 	Aim
-	// Status, Stored and Delivered are series of one weight, in percent; "" leaves
-	// one out.
+	// Status, Stored and Delivered name the weight's series, in percent, for the Rollout status,
+	// the VirtualService and istiod. An empty name skips that hop.
 	Status, Stored, Delivered string
-	// Meant is the series of the share that is meant for the version, in percent:
-	// what answers are held against. "" is Delivered; another one is for a version
-	// that other routes lead to as well, such as a canary once it is the stable one.
+	// Intended names the series that responses are compared with, in percent. It defaults to
+	// Delivered. Set it if other routes also reach the version, as when a canary has become stable.
 	Meant string
-	// Also are series that say what the targets of the route lead to: answers may
-	// follow what was before one of them changed, too.
+	// TargetSeries name the series that show what the route's targets select. Responses may also
+	// lag behind a change in one of these.
 	Also []string
-	// Limits is for how long each pair of neighbours may disagree.
+	// Limits sets how long each pair of adjacent hops may disagree.
 	Limits Limits
-	// Over is the length of the sliding window that a share is counted in, 1 s if
-	// 0. At weights between 0 and 100, a disagreement is known to that grain.
+	// SlidingWindow is the period over which a share is counted; the default is 1 s. For weights
+	// between 0 and 100 it is also the time resolution of a disagreement.
 	Over time.Duration
-	// Level is that of all windows together (Bonferroni), DefaultLevel if 0.
+	// Level is the confidence level over all windows (Bonferroni correction). It defaults to
+	// DefaultLevel.
 	Level float64
-	// Resolvable holds while the client can resolve everything that its route names,
-	// such as a series that is 1 while the DestinationRule has the subset; nil if
-	// nothing says so.
+	// Resolvable is an optional condition that holds while the client can resolve every target of
+	// its route, for example while the DestinationRule has the subset.
 	Resolvable *Cond
 	Window     series.Window
 }
 
-// Limits are for how long neighbours may disagree: until a weight of the status is
-// stored, until what is stored is delivered, and until what is delivered is answered.
+// LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
+// (Write), from there to istiod's clients (Deliver), and from there to responses (Response).
 type Limits struct{ Write, Deliver, Answer time.Duration }
 
-// Disagreement is a time in which two neighbours did not agree for too long. What
-// they said is as of its begin, but for the answers, which are those of all of it.
+// Disagreement is a period in which two adjacent hops had different weights for longer than their
+// limit. The weights are those at its start; Served covers the whole period.
 type Disagreement struct {
 	// Claim is the id of the claim that found it.
 	Claim   string  `json:"claim"`
 	FromSec float64 `json:"fromSeconds"`
 	ForSec  float64 `json:"forSeconds"`
-	// Ongoing: it lasted until the end of the window.
+	// Ongoing reports that the disagreement lasted until the end of the window.
 	Ongoing bool `json:"ongoing,omitempty"`
-	// Between names the two neighbours.
+	// Between names the two hops that disagreed.
 	Between string `json:"between"`
-	// The weights are in percent, nil where they are not known.
+	// The weights are in percent, or nil if unknown.
 	Status    *float64 `json:"status,omitempty"`
 	Stored    *float64 `json:"stored,omitempty"`
 	Delivered *float64 `json:"delivered,omitempty"`
-	// Meant is the share that is meant for the version, where it is not Delivered.
+	// Intended is the share that the version should get, if it is not Delivered.
 	Meant    *float64  `json:"meant,omitempty"`
 	Answered *Estimate `json:"answered,omitempty"`
 	Cause    string    `json:"cause"`
-	// Explained: the cause is one that the recording shows.
+	// Explained reports whether the recording shows the cause.
 	Explained bool `json:"explained"`
 
 	at series.Interval
 }
 
-// Unexplained is the cause of what the recording does not explain.
+// Unexplained is the Cause of a disagreement that the recording does not explain.
 const Unexplained = "unexplained"
 
-// Neighbours, as Disagreement.Between names them.
+// Values of Disagreement.Between.
 const (
 	StatusStored      = "status and VirtualService"
 	StoredDelivered   = "VirtualService and istiod"
@@ -127,13 +126,13 @@ func (c Agree) Eval(set *series.Set) (Finding, error) {
 	return w.finding(), nil
 }
 
-// weights is an Agree under way.
+// agreementEvaluator holds the state of one WeightAgreement evaluation.
 type weights struct {
 	Agree
 	set *series.Set
 	in  series.Interval
 	out []Disagreement
-	// windows counts the windows of requests that were compared, due their requests.
+	// windows counts the sliding windows that were compared, and due counts their requests.
 	windows int
 	due     int64
 }
@@ -156,7 +155,7 @@ func (w *weights) finding() Finding {
 		f.Observed = fmt.Sprintf("%s, %d unexplained", disagreementCount(n), unexplained)
 	}
 	if unexplained > 0 {
-		return f // no gap lies over it, or it would be the cause
+		return f // a watch gap would have been reported as the cause, so none overlaps
 	}
 	if w.windows == 0 && w.meant() != "" {
 		return inconclusive(int(w.due), "no requests of client %s at a weight that is known", w.Client)
@@ -165,8 +164,8 @@ func (w *weights) finding() Finding {
 	return untold(w.set, w.Client, w.in, f)
 }
 
-// stored are the series whose gaps hide disagreements. A stream from istiod that
-// was down hides none: it is the cause of one.
+// storedSeries returns the series whose watch gaps can hide a disagreement. It omits Delivered: an
+// outage of the istiod stream causes a disagreement and hides none.
 func (w *weights) stored() []string {
 	var out []string
 	for _, name := range []string{w.Status, w.Stored} {
@@ -184,7 +183,7 @@ func disagreementCount(n int) string {
 	return fmt.Sprintf("%d disagreements", n)
 }
 
-// pair looks for when two weights are not the same for longer than a limit.
+// comparePair records each period in which series a and b differ for longer than limit.
 func (w *weights) pair(a, b, between string, limit time.Duration, cause func(series.Interval, []series.Joint) string) error {
 	if a == "" || b == "" {
 		return nil
@@ -218,7 +217,7 @@ func (w *weights) add(between string, at series.Interval, cause string, answered
 	})
 }
 
-// weight is the value of a series at a time, nil if there is none.
+// weightAt returns the value of a series at a time, or nil if it has none.
 func (w *weights) weight(name string, at time.Duration) *float64 {
 	if name == "" {
 		return nil
@@ -234,7 +233,7 @@ func (w *weights) weight(name string, at time.Duration) *float64 {
 	return &p.Value.Num
 }
 
-// gap is the first gap of the series inside an interval.
+// firstGap returns the series' first gap in the interval, or nil.
 func (w *weights) gap(name string, at series.Interval) *series.Gap {
 	s, err := w.set.Get(name)
 	if err != nil {
@@ -246,7 +245,7 @@ func (w *weights) gap(name string, at series.Interval) *series.Gap {
 	return nil
 }
 
-// notSeen is the cause where the recorder's own watch was cut.
+// watchGapCause returns the cause to report if the recorder's own watch was interrupted, or "".
 func (w *weights) notSeen(at series.Interval, names ...string) string {
 	for _, name := range names {
 		if g := w.gap(name, at); g != nil {
@@ -256,7 +255,7 @@ func (w *weights) notSeen(at series.Interval, names ...string) string {
 	return ""
 }
 
-// unwritten is the cause of a VirtualService that is not what the status says.
+// unwrittenCause explains why the VirtualService differs from the Rollout status.
 func (w *weights) unwritten(at series.Interval, states []series.Joint) string {
 	if why := w.notSeen(at, w.Status, w.Stored); why != "" {
 		return why
@@ -268,8 +267,7 @@ func (w *weights) unwritten(at series.Interval, states []series.Joint) string {
 	return "controller has not written the VirtualService"
 }
 
-// newer says which of two points was there last: in the store's order, where
-// both have a place in it.
+// newer reports whether a came after b. It uses resourceVersions if both points have one.
 func newer(a, b series.Point) bool {
 	if a.RV != 0 && b.RV != 0 {
 		return a.RV > b.RV
@@ -277,7 +275,7 @@ func newer(a, b series.Point) bool {
 	return a.T > b.T
 }
 
-// undelivered is the cause of a delivered weight that is not the stored one.
+// undeliveredCause explains why the delivered weight differs from the stored one.
 func (w *weights) undelivered(at series.Interval, states []series.Joint) string {
 	if why := w.notSeen(at, w.Stored); why != "" {
 		return why
@@ -286,7 +284,7 @@ func (w *weights) undelivered(at series.Interval, states []series.Joint) string 
 		return fmt.Sprintf("not delivered: stream from istiod was down for %s", seconds(g.To-g.From))
 	}
 	if newer(states[0].Points[1], states[0].Points[0]) {
-		return Unexplained // it delivered what nobody had stored
+		return Unexplained // istiod delivered a weight that was never stored
 	}
 	delivered := states[0].Points[1].Value
 	for _, st := range states[1:] {
@@ -301,7 +299,7 @@ func (w *weights) undelivered(at series.Interval, states []series.Joint) string 
 	return fmt.Sprintf("not delivered: istiod delivered nothing for %s", seconds(at.To-at.From))
 }
 
-// wasStored says whether a weight had been stored at some time before.
+// wasStored reports whether the VirtualService had weight v at or before the given time.
 func (w *weights) wasStored(v series.Value, before time.Duration) bool {
 	s, err := w.set.Get(w.Stored)
 	if err != nil {

@@ -10,32 +10,31 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// Aim is the part of a client's requests that is meant for one version.
+// RequestTarget selects the requests of one client that are routed to one version.
 type Aim struct {
-	// Client is its name in the recording: "grpc" or "http".
+	// Client is the client's name in the recording: "grpc" or "http".
 	Client string
-	// Version is what answers are told apart by: the label reckon.dev/version.
+	// Version is the value of the reckon.dev/version label, which identifies responses.
 	Version string
-	// Targets are what the client calls the version in its errors: a subset or a
-	// Service of the route. Without any, a failure that names a target only is as
-	// good as one that names none.
+	// Targets are the subsets or Services by which the client's errors refer to the version. If it
+	// is empty, a failure that names only a target cannot be attributed to a version.
 	Targets []string
 }
 
-// DefaultLevel is that of statistical claims: of a thousand runs in which
-// everything is as predicted, one breaks the claim by chance at most.
+// DefaultLevel is the confidence level of statistical claims. At most one in a thousand correct
+// runs breaks such a claim by chance.
 const DefaultLevel = 0.999
 
-// aimed is a part of requests, counted.
+// targetCounts counts the requests for a RequestTarget.
 type aimed struct {
-	// n are all requests but races, k those for the version: answered by it, or
-	// failed on the way to it.
+	// n counts all requests except races. k counts those routed to the version, whether they
+	// succeeded or failed.
 	n, k int64
-	// unknown failed, and nobody can tell whether they were for the version.
+	// unknown counts failures that cannot be attributed to any version.
 	unknown int64
-	// races failed because the client was not ready for a target. They are the
-	// client's own fault, and happen at changes of weights only, mostly to the
-	// target that is new: they belong to no share.
+	// races counts requests that failed because the client was not ready for a target. They are the
+	// client's fault and occur only when weights change, mostly for the new target, so they count
+	// toward no share.
 	races int64
 }
 
@@ -54,25 +53,26 @@ func (a Aim) count(t *series.Tally) aimed {
 	return out
 }
 
-// mine says whether a request that failed so was for the version.
+// ownsFailure reports whether a request with this kind of failure was routed to the version.
 func (a Aim) mine(kind series.FailureKind) bool {
 	return kind.Version == a.Version || kind.Version == "" && slices.Contains(a.Targets, kind.Target)
 }
 
-// maybe says whether nobody can tell.
+// mayOwnFailure reports whether the failure cannot be attributed to any version.
 func (a Aim) maybe(kind series.FailureKind) bool {
 	return kind.Version == "" && (kind.Target == "" || len(a.Targets) == 0)
 }
 
-// interval is the binomial interval of the share, 0 to 1. What is unknown widens
-// it: it may be all or nothing of it.
+// interval returns the binomial confidence interval of the share, from 0 to 1. Unattributed
+// failures widen it, because all or none of them may belong to the version.
 func (a aimed) interval(level float64) (low, high float64) {
 	low, _ = stats.ClopperPearson(a.k, a.n, level)
 	_, high = stats.ClopperPearson(a.k+a.unknown, a.n, level)
 	return low, high
 }
 
-// Estimate is a share that was counted, with its binomial interval in percent.
+// ShareEstimate is a measured share of requests (K of N) with its binomial confidence interval in
+// percent.
 type Estimate struct {
 	N       int64   `json:"n"`
 	K       int64   `json:"k"`
@@ -90,18 +90,18 @@ func (a aimed) estimate(level float64) Estimate {
 	return e
 }
 
-// hundredths is as fine as a share of some thousand requests is known.
+// hundredths rounds to two decimals, the precision of a share of a few thousand requests.
 func hundredths(v float64) float64 {
 	out, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', 2, 64), 64)
 	return out
 }
 
-// percent prints a percentage without needless digits: "20.03 %".
+// percent formats a percentage without trailing zeros: "20.03 %".
 func percent(v float64) string {
 	return strconv.FormatFloat(hundredths(v), 'f', -1, 64) + " %"
 }
 
-// between prints the interval: "17.2 to 23.1 %".
+// formatInterval formats the confidence interval: "17.2 to 23.1 %".
 func (e Estimate) between() string {
 	return strconv.FormatFloat(e.Low, 'f', -1, 64) + " to " + percent(e.High)
 }
@@ -110,7 +110,7 @@ func (e Estimate) String() string {
 	return fmt.Sprintf("%d of %d, %s (%s)", e.K, e.N, percent(e.Percent), e.between())
 }
 
-// counted are the intervals whose numbers can be relied on.
+// reliableBins returns the bins with consistent counts, without duplicates.
 func counted(bins []series.Bin) []series.Bin {
 	var out []series.Bin
 	for i := range bins {
@@ -121,8 +121,8 @@ func counted(bins []series.Bin) []series.Bin {
 	return out
 }
 
-// requests resolves the window of a claim on a client's requests, and says when
-// too little was seen.
+// resolveRequestWindow resolves the window of a claim on a client's requests. It returns an
+// inconclusive finding if the window was not reached or no request was recorded.
 func requests(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
 	in, ok := set.Resolve(w)
 	if !ok {
@@ -136,8 +136,8 @@ func requests(set *series.Set, client string, w series.Window) (series.Interval,
 	return in, nil
 }
 
-// untold makes a finding inconclusive when not every request of the client
-// inside the interval is accounted for: a client that died must not end green.
+// checkTrafficGaps makes f inconclusive if the client's records have a gap in the interval, so that
+// a run with a crashed client cannot pass.
 func untold(set *series.Set, client string, in series.Interval, f Finding) Finding {
 	for _, g := range set.GapsOf([]string{series.TrafficResource(client)}, in) {
 		f.Status, f.Why = Inconclusive, cut(g)+", so requests may be missing"

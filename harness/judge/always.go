@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Always: the condition holds at every point of the window.
+// Always checks that a condition holds throughout the window.
 type Always struct {
 	Cond   Cond
 	Window series.Window

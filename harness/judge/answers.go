@@ -15,16 +15,16 @@ func sortByTime(ds []Disagreement) {
 	slices.SortStableFunc(ds, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
 }
 
-// phase is a time in which what is meant for the version is constant, with the intervals that lie in it.
+// phase is a period with a constant intended weight, and the request bins inside it.
 type phase struct {
 	weight   float64
 	from, to time.Duration
 	bins     []series.Bin
 }
 
-// answers looks for when the share answered is not what is meant for longer than
-// the limit. Requests that failed are answered by nobody, so here the share is
-// that of all requests that were due.
+// compareResponses records each period in which the version's share of responses differs from the
+// intended weight for longer than the limit. The share is relative to all scheduled requests, so
+// failed requests lower it.
 func (w *weights) answers() error {
 	s, err := w.set.Get(w.meant())
 	if err != nil {
@@ -47,7 +47,7 @@ func (w *weights) answers() error {
 	for _, p := range phases {
 		for _, r := range p.runs(w.Aim, level, w.over()) {
 			if n := len(runs); n > 0 && runs[n-1].To == r.From {
-				runs[n-1].To = r.To // one change met the next
+				runs[n-1].To = r.To // merge adjacent mismatches
 				continue
 			}
 			runs = append(runs, r)
@@ -66,8 +66,8 @@ func (w *weights) over() time.Duration {
 	return w.Over
 }
 
-// phases cuts the window where what is meant changes. Intervals across a
-// change, and those over which the weight is not known, belong to none.
+// phases splits the window wherever the intended weight changes. It drops bins that span a change
+// or in which the weight is unknown.
 func (w *weights) phases(s *series.Series) ([]phase, error) {
 	bins := counted(w.set.WholeBins(w.Client, w.in))
 	points, err := cuts(w.set, s, w.Also, w.in)
@@ -96,9 +96,9 @@ func (w *weights) phases(s *series.Series) ([]phase, error) {
 	return out, nil
 }
 
-// runs are the times in which sliding windows do not agree with the weight. One
-// begins with the interval that tipped the first window, or with the phase, if
-// nothing since agreed; it ends where the longest window that agrees again begins.
+// mismatches returns the periods in which the sliding window disagrees with the weight. A period
+// starts at the bin that made the window disagree, or at the start of the phase if no window has
+// agreed yet. It ends at the start of the longest window that agrees again.
 func (p phase) runs(aim Aim, level float64, over time.Duration) []series.Interval {
 	var out []series.Interval
 	open, oldest, sums := false, 0, p.sums(aim)
@@ -123,7 +123,8 @@ func (p phase) runs(aim Aim, level float64, over time.Duration) []series.Interva
 			last.To, open = max(last.From, p.bins[oldest].Span().From), false
 		}
 	}
-	for i := oldest + 1; open && i < len(p.bins); i++ { // the phase ended: what agrees of it may be less than a window
+	// at the end of the phase, the part that agrees may be shorter than a window
+	for i := oldest + 1; open && i < len(p.bins); i++ {
 		if sums.agree(i, len(p.bins), p.weight, level) {
 			last := &out[len(out)-1]
 			last.To, open = max(last.From, p.bins[i].Span().From), false
@@ -132,8 +133,8 @@ func (p phase) runs(aim Aim, level float64, over time.Duration) []series.Interva
 	return out
 }
 
-// sums are the answers of a version and the requests due before each interval, so
-// that any window of them is counted at once.
+// prefixSums holds cumulative counts of a version's responses and of scheduled requests, so that
+// any range of bins is summed in constant time.
 type sums struct{ answered, due []int64 }
 
 func (p phase) sums(aim Aim) sums {
@@ -149,23 +150,23 @@ func (p phase) sums(aim Aim) sums {
 	return s
 }
 
-// agree says whether the answers of some intervals are not too rare at the weight.
-// Of 0 and 100 percent, one too many or too few is.
+// agree reports whether the responses in bins [from, to) are plausible for the weight. At 0 or 100
+// percent, a single stray response is implausible.
 func (s sums) agree(from, to int, weight, level float64) bool {
 	k := s.answered[to] - s.answered[from]
 	return likely(k, k, s.due[to]-s.due[from], weight, level)
 }
 
-// likely says whether least to most of n are a number that a weight in percent
-// gives at a level: whether its binomial interval holds the weight.
+// isPlausible reports whether a count between the two bounds, out of n, is consistent with a weight
+// in percent: the binomial interval at the given level must contain the weight.
 func likely(least, most, n int64, weight, level float64) bool {
 	rare := (1 - level) / 2
 	return stats.AtLeast(least, n, weight/100) >= rare && stats.AtMost(most, n, weight/100) >= rare
 }
 
-// run tells a disagreement's causes. What failed and what was answered by the
-// wrong version differ in cause, so the time before the first failure and after
-// the last is looked at on its own, where it is longer than the limit.
+// recordMismatch records a mismatch and its causes. Failures and responses from the wrong version
+// have different causes, so the time before the first failure and after the last is recorded
+// separately if it exceeds the limit.
 func (w *weights) run(at series.Interval, phases []phase, level float64) {
 	if at.To-at.From <= w.Limits.Answer {
 		return
@@ -188,7 +189,7 @@ func (w *weights) run(at series.Interval, phases []phase, level float64) {
 	w.part(series.Interval{From: from, To: to}, phases, level)
 }
 
-// failing is when requests that may have been for the version failed.
+// failureSpan returns the period in which requests that may have been for the version failed.
 func (w *weights) failing(bins []series.Bin) (first, last time.Duration, some bool) {
 	for i := range bins {
 		if w.failures(series.Sum(bins[i:i+1])) == 0 {
@@ -202,12 +203,12 @@ func (w *weights) failing(bins []series.Bin) (first, last time.Duration, some bo
 	return first, last, some
 }
 
-// failures are those that may have been for the version, races too.
+// failures counts the failures that may have been for the version, including client races.
 func (w *weights) failures(t *series.Tally) int64 {
 	return t.FailedWhere(func(k series.FailureKind) bool { return w.mine(k) || w.maybe(k) })
 }
 
-// part tells of a part of a disagreement, unless it is none.
+// recordPart records one part of a mismatch unless it is tolerated, and reports whether it did.
 func (w *weights) part(at series.Interval, phases []phase, level float64) bool {
 	if w.tolerated(at, phases, level) {
 		return false
@@ -219,7 +220,7 @@ func (w *weights) part(at series.Interval, phases []phase, level float64) bool {
 	return true
 }
 
-// unanswered is the cause of a share that is not what was meant.
+// responseCause explains why the share of responses differs from the intended weight.
 func (w *weights) unanswered(at series.Interval, bins []series.Bin, phases []phase, level float64) string {
 	if g := w.gap(w.meant(), at); g != nil {
 		if g.Resource == recording.Delivered {
@@ -239,8 +240,8 @@ func (w *weights) unanswered(at series.Interval, bins []series.Bin, phases []pha
 	return w.lagCause(at)
 }
 
-// settled are the requests of a phase inside an interval that no longer follow
-// what was meant before it.
+// settledRequests sums the phase's requests in the interval, except those sent within the lag limit
+// of the phase's start.
 func (w *weights) settled(p phase, at series.Interval) *series.Tally {
 	var out []series.Bin
 	for i := range p.bins {
@@ -251,8 +252,8 @@ func (w *weights) settled(p phase, at series.Interval) *series.Tally {
 	return series.Sum(out)
 }
 
-// tolerated says whether all that disagreed came within the limit of a change: of
-// windows that slide, some have it for longer.
+// tolerated reports whether all stray responses came within the lag limit of a change. A sliding
+// window keeps showing them for longer than that.
 func (w *weights) tolerated(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
 		t := w.settled(p, at)
@@ -263,7 +264,7 @@ func (w *weights) tolerated(at series.Interval, phases []phase, level float64) b
 	return true
 }
 
-// failed says whether what failed would make up for what is missing.
+// failuresExplain reports whether failed requests account for the missing responses.
 func (w *weights) failed(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
 		t := w.settled(p, at)
@@ -274,7 +275,7 @@ func (w *weights) failed(at series.Interval, phases []phase, level float64) bool
 	return false
 }
 
-// failureWords say what a cause means to a share.
+// failureDescriptions holds the text that a disagreement shows for each failure cause.
 var failureWords = map[recording.Cause]string{
 	recording.Overloaded:  "its pods are overloaded",
 	recording.Injected:    "its pods were told to fail them",
@@ -287,7 +288,7 @@ var failureWords = map[recording.Cause]string{
 	recording.Other:       "other errors",
 }
 
-// failureCause names what most of them failed of.
+// failureCause describes the most frequent cause among the version's failures.
 func (w *weights) failureCause(t *series.Tally) string {
 	mine := series.NewTally()
 	for kind, n := range t.Failures {
@@ -306,7 +307,7 @@ func (w *weights) failureCause(t *series.Tally) string {
 	return fmt.Sprintf("requests of that share fail: %s (%d requests)", words, most.N)
 }
 
-// before is what was meant before the disagreement began.
+// previousWeight returns the intended weight before the last change that preceded the interval.
 func (w *weights) before(at series.Interval) (float64, bool) {
 	s, err := w.set.Get(w.meant())
 	if err != nil {
@@ -320,23 +321,22 @@ func (w *weights) before(at series.Interval) (float64, bool) {
 	return p.Value.Num, ok
 }
 
-// fits says whether the answers are those of another weight. The last interval
-// may have seen the change, and does not count if there are others.
+// matchesWeight reports whether the responses are consistent with weight. It ignores the last of
+// several bins, because the change may have arrived during it.
 func (w *weights) fits(bins []series.Bin, weight, level float64) bool {
 	t := series.Sum(bins[:max(min(1, len(bins)), len(bins)-1)])
 	k := t.Answered(w.Version)
 	return t.Due > 0 && likely(k, k+w.failures(t), t.Due, weight, level)
 }
 
-// grpc-go gives up on a resource that does not come after 15 s
-// (xds/internal/xdsclient, defaultWatchExpiryTimeout, v1.85.0), and until then
-// keeps the whole route back: 15.1 s and 15.2 s were measured.
+// grpc-go waits 15 s for a missing xDS resource (xds/internal/xdsclient, defaultWatchExpiryTimeout,
+// v1.85.0) and holds back the whole route until then. Measured delays were 15.1 s and 15.2 s.
 const (
 	watchExpiry      = 15 * time.Second
 	watchExpirySlack = 1500 * time.Millisecond
 )
 
-// lagCause is why answers still followed the weight before.
+// lagCause explains why responses still followed the previous weight.
 func (w *weights) lagCause(at series.Interval) string {
 	const waits = "answers lag: client waits for a cluster that cannot be resolved (watch expiry 15 s)"
 	if took := at.To - at.From; took > watchExpiry-watchExpirySlack && took < watchExpiry+watchExpirySlack {

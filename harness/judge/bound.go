@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Extreme says which end of a series a Bound is about.
+// Extreme selects the minimum or the maximum of a series.
 type Extreme string
 
 const (
@@ -17,9 +17,8 @@ const (
 	Greatest Extreme = "highest"
 )
 
-// Bound: the least or greatest value of a series lies from Low to High, both
-// included. The observed value is the extreme itself, so that a reader sees how
-// close it came.
+// Bound checks that the minimum or maximum of a series is between Low and High, inclusive. It
+// reports the extreme as the observed value, so that the reader sees the margin.
 type Bound struct {
 	Of        string
 	Extreme   Extreme
@@ -48,7 +47,7 @@ func (c Bound) Predicted() string {
 
 func (c Bound) say(v float64) string { return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v)) }
 
-// unit follows a number: "1 pod", "2 pods".
+// unit returns the unit to print after n: " pod" for 1, " pods" for 2.
 func (c Bound) unit(n float64) string {
 	switch {
 	case c.Unit == "":
@@ -72,13 +71,13 @@ func (c Bound) Eval(set *series.Set) (Finding, error) {
 		return !c.passes(p.Value.Num) || doubtful(set, s, in, p) != nil
 	})
 	if len(passed) > 0 {
-		return c.finding(passed, len(points)), nil // seen is seen: no gap can undo it
+		return c.finding(passed, len(points)), nil // a gap cannot undo an observed violation
 	}
 	return hidden(set, in, false, c.finding(points, len(points)), c.Of), nil
 }
 
-// passes says whether a value is beyond the limit on the side of the extreme, so
-// that nothing that was not seen can mend it.
+// exceeds reports whether v is past the limit in the direction of the extreme. Values missed in a
+// gap cannot change that result.
 func (c Bound) passes(v float64) bool {
 	return c.Extreme == Least && v < c.Low || c.Extreme == Greatest && v > c.High
 }

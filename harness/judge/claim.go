@@ -1,8 +1,9 @@
-// Package judge holds a recording's series against a prediction and says what
-// held, what broke and what cannot be told. It is pure.
+// Package judge evaluates the time series of a recording against a prediction and returns a
+// verdict. It does no I/O.
 //
-// Two questions are kept apart: claims ask whether the controller did what the
-// model says this version does; guards ask whether what it did was safe.
+// A prediction has two kinds of assertions. Claims check that the controller did what the model
+// predicts for its version. Guards check that what it did was safe. Each is held, broken or
+// inconclusive.
 package judge
 
 import (
@@ -14,27 +15,27 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Claim is one predicted statement with its basis.
+// Claim is one assertion about the controller's predicted behaviour.
 type Claim struct {
 	ID       string
 	Sentence string
-	// Basis names the source lines, document sections or formulas it rests on.
+	// Basis cites the source lines, documentation or formulas that the claim is derived from.
 	Basis []string
 	Check Check
 }
 
-// Check decides one claim over the series of a recording.
+// Check evaluates one claim against the series of a recording.
 type Check interface {
-	// Predicted is the expected value as a reader would write it.
+	// Predicted returns the expected value as text for reports.
 	Predicted() string
-	// Eval judges. Errors are programming errors: an unknown series.
+	// Eval evaluates the check. An error indicates a bug, such as an unknown series name.
 	Eval(set *series.Set) (Finding, error)
 	// Series lists the series the check reads.
 	Series() []string
 }
 
-// Subjects are the series that a check is about: those that it reads, but for
-// witnesses, which only prove that somebody was there.
+// CheckedSeries returns the series that c makes assertions about. It omits those that c reads only
+// to confirm that a component was running.
 func Subjects(c Check) []string {
 	w, ok := c.(interface{ witnesses() []string })
 	if !ok {
@@ -49,45 +50,43 @@ type Guard struct {
 	Sentence string
 	Basis    []string
 	Series   string
-	// Limit is the greatest value that is safe.
+	// Limit is the highest safe value.
 	Limit float64
-	// Expected is what the model says the worst value will be; nil if it says nothing.
+	// Expected is the worst value that the model predicts, or nil if it predicts none.
 	Expected *float64
-	// Client is the client of the requests that the series counts, if it does:
-	// where it sent too few of them when they were due, nobody can tell.
+	// Client names the traffic client, if the series measures requests. The guard is inconclusive
+	// if that client sent too few requests on schedule.
 	Client string
 	Window series.Window
 }
 
-// Prediction is the answer key of one cell.
+// Prediction holds the expected results of one cell and describes how to report them.
 type Prediction struct {
 	Claims []Claim
 	Guards []Guard
 	// Model names the model that made it ("rollouts 1.8.0-1.8.2").
 	Model string
-	// Notes are caveats that belong into every report of it, such as a version
-	// that no model group covers.
+	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
-	// InVain is how many moves of a script find nothing to act on.
+	// NoOpMoves counts the moves of the script that find nothing to act on.
 	InVain int
-	// Definitions are the series that claims, guards and charts read.
+	// Definitions define the series that claims, guards and charts read.
 	Definitions []series.Definition
-	// Computed makes further series of a recording, such as what a model has that was
-	// told when things happened in it. Nil: there are none. A series that cannot be
-	// computed is there without points.
+	// Computed optionally derives more series from a recording, for example by running a model with
+	// the recorded event times. A series that cannot be computed is returned without points.
 	Computed func(set *series.Set) []*series.Series
-	// Chart says what the report draws.
+	// Chart describes the report's timeline.
 	Chart Chart
-	// Measures are what the report tells of the traffic without judging it.
+	// Measures are traffic statistics that are reported but do not affect the outcome.
 	Measures []Measure
-	// Tables are the answer key as rows for people, such as the model's trace.
+	// Tables show the prediction in readable form, such as the model's trace.
 	Tables []Table
-	// TablesFirst: they are the answer itself, such as what becomes of each object, and are
-	// told before claims.
+	// TablesFirst prints the tables before the claims. Set it if they are the main result, such as
+	// the outcome for each object.
 	TablesFirst bool
 }
 
-// Counted says what the numbers of a series are, in words; "" if nothing does.
+// DescribeSeries returns the description and unit of a series, or "" if it is not defined.
 func (p Prediction) Counted(name string) string {
 	i := slices.IndexFunc(p.Definitions, func(d series.Definition) bool { return d.Name == name })
 	if i < 0 {
@@ -107,12 +106,12 @@ type Table struct {
 	Rows  [][]string `json:"rows"`
 }
 
-// Chart names the series of the report's timeline.
+// Chart selects the series of the report's timeline.
 type Chart struct {
-	// Window is what part of the run the chart shows.
+	// Window is the part of the run that the chart shows.
 	Window series.Window
 	Panels []Panel
-	// Ages draws how old proxies' connections are, in classes of this width; 0: not.
+	// Ages is the bucket width of the plot of proxy connection ages. Zero omits the plot.
 	Ages time.Duration
 	// Marks are event series drawn as marks on the time axis.
 	Marks []string
@@ -122,12 +121,11 @@ type Chart struct {
 type Panel struct {
 	Title string
 	Unit  string
-	// None is said in place of a plot where nothing is to be drawn, because no
-	// line of kind Rare is ever above zero.
+	// None is the text shown instead of the plot if no SparseArea line ever rises above zero.
 	None  string
 	Lines []Line
-	// Each draws every series whose name begins so, beside Lines: those of replicas
-	// that a recording tells of by names that nobody knows before.
+	// SeriesPrefix plots every series with this prefix, in addition to Lines. It is for per-replica
+	// series, whose names are not known in advance.
 	Each string
 }
 
@@ -135,10 +133,9 @@ type Panel struct {
 type LineKind string
 
 const (
-	// Steps is a line that holds each value until the next: what was set.
+	// StepLine holds each value until the next one. It suits configured values.
 	Steps LineKind = ""
-	// Rare is an area above zero, which is left out where it is zero throughout:
-	// failures of one cause.
+	// SparseArea is a filled area that is omitted if it is always zero. It suits failures by cause.
 	Rare LineKind = "rare"
 )
 
@@ -148,14 +145,14 @@ type Line struct {
 	Label     string
 	Kind      LineKind
 	Predicted []float64
-	// Band is drawn behind a measured value: between which the true one is.
+	// Band is the confidence interval drawn behind a measured value.
 	Band *Band
 }
 
-// Band are the series of an interval's ends, such as series.ShareOf makes.
+// Band names the series of a confidence interval's bounds, as made by series.ShareOf.
 type Band struct{ Low, High string }
 
-// Status of a claim.
+// Status is the result of a claim or guard.
 type Status string
 
 const (
@@ -164,25 +161,25 @@ const (
 	Inconclusive Status = "inconclusive"
 )
 
-// Finding is what a check saw.
+// Finding is the result of evaluating a Check.
 type Finding struct {
 	Status   Status
 	Observed string
 	// Why explains a broken or inconclusive finding, in one sentence.
 	Why string
-	// At is when the decisive state was received, nil if there is none.
+	// At is when the deciding state was received, or nil if there is none.
 	At *time.Duration
-	// Objects are the object versions that decided.
+	// Objects references the object versions that decided the result.
 	Objects []string
-	// Samples is the number of points that the finding rests on.
+	// Samples is the number of data points behind the finding.
 	Samples int
-	// Detail is what the finding consists of, nil where Observed says it all.
+	// Detail is an optional breakdown of Observed.
 	Detail *Table
-	// Disagreements are what a check of weights found.
+	// Disagreements is set by WeightAgreement checks.
 	Disagreements []Disagreement
 }
 
-// Untold is the finding of a recording that tells too little.
+// Inconclusivef returns an inconclusive finding with a formatted reason.
 func Untold(format string, args ...any) Finding { return inconclusive(0, format, args...) }
 
 func inconclusive(samples int, format string, args ...any) Finding {
@@ -217,7 +214,7 @@ type Cond struct {
 
 func (c Cond) String() string { return fmt.Sprintf("%s %s %s", c.Series, c.Op, c.Value) }
 
-// Holds says whether v satisfies the condition. Texts know = and != only.
+// Holds reports whether v satisfies the condition. Text values support only = and !=.
 func (c Cond) Holds(v series.Value) bool {
 	switch c.Op {
 	case Less:

@@ -8,14 +8,15 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Unbounded is the Max of a Count or Growth that has none.
+// Unbounded is the Max of a Count or Growth with no upper limit.
 const Unbounded = math.MaxInt32
 
-// Count: how many events of an event series fall into the window.
-// Witness is a series that must have points inside the window too, so that
-// silence proves something: a controller whose log was never read logs no
-// errors either. Without a witness, no event is inconclusive. For is how long parts
-// must have worked inside the window, as in Quiet; 0: that does not matter.
+// Count checks the number of events of a series in the window.
+//
+// A missing event proves nothing if the source was not recorded: a log that was never read has no
+// errors either. LivenessSeries therefore names a series that must have points in the window.
+// Without it, a count of zero is inconclusive. For is how long every component must have been
+// running in the window, as in Quiet; zero disables that requirement.
 type Count struct {
 	Of       string
 	Min, Max int // Max may be Unbounded
@@ -87,7 +88,8 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// witnessed counts the points of a witness inside a window; none is too little.
+// countLivenessPoints counts the points of a liveness series in a window. It returns an
+// inconclusive finding if there are none.
 func witnessed(set *series.Set, name string, w series.Window) (int, *Finding, error) {
 	s, in, less, err := view(set, name, w)
 	if err != nil || less != nil {

@@ -2,7 +2,7 @@ package judge
 
 import "reckon.dev/reckon/harness/recording/series"
 
-// Done: a step of the script ended as it was to. One that did not says why.
+// StepSucceeded checks that a step of the script ended without an error.
 type Done struct{ Step string }
 
 func (Done) Predicted() string { return "yes" }

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Extremum: the greatest value of a series while a condition on another one
-// holds, and the value of a third series when it was first reached.
+// Extremum checks the maximum of a series while a condition holds. It can also check the value of
+// another series at the moment when the maximum was first reached.
 type Extremum struct {
 	Of     string
 	While  Cond
@@ -18,7 +18,7 @@ type Extremum struct {
 	Window series.Window
 }
 
-// FirstAt is the value of a companion series at the first instant of the extremum.
+// FirstAt is the expected value of another series when an Extremum is first reached.
 type FirstAt struct {
 	Of   string
 	Want float64
@@ -91,14 +91,13 @@ func hiddenUnlessExceeded(set *series.Set, in series.Interval, c Extremum, best 
 		}
 	}
 	if value > c.Want && c.sure(set, in, best) {
-		return f // seen is seen: no gap can undo it
+		return f // a gap cannot undo an observed violation
 	}
 	return hidden(set, in, false, f, c.Series()...)
 }
 
-// sure says whether the value was there while the condition held, whatever the
-// gaps. What came during the gap of one of the two may have met another state
-// of it than the one known.
+// isCertain reports whether the value and the condition coincided regardless of watch gaps. During
+// a gap in either series, its real state may have differed from the recorded one.
 func (c Extremum) sure(set *series.Set, in series.Interval, st *series.Joint) bool {
 	for i, name := range []string{c.Of, c.While.Series} {
 		s, err := set.Get(name)

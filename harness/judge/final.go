@@ -6,7 +6,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Final: the value of a series at the end of the window.
+// Final checks the value of a series at the end of the window.
 type Final struct {
 	Of     string
 	Want   series.Value

@@ -7,7 +7,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// view resolves a window and a series, and says when too little was seen.
+// resolveSeries looks up a series and resolves a window. It returns an inconclusive finding if the
+// window was not reached or the series is empty.
 func view(set *series.Set, name string, w series.Window) (*series.Series, series.Interval, *Finding, error) {
 	s, err := set.Get(name)
 	if err != nil {
@@ -25,9 +26,9 @@ func view(set *series.Set, name string, w series.Window) (*series.Series, series
 	return s, in, nil, nil
 }
 
-// hidden returns a finding when a gap in the watch could hide what the check
-// asks for. A gap that lost no change matters only to questions of time: what
-// it delivered late may belong to the other side of the window's begin or end.
+// checkGaps makes f inconclusive if a watch gap could hide a change in the named series. A lossless
+// gap only delays events, so it matters only if timing is set or if a delayed event may belong on
+// the other side of the window's start or end.
 func hidden(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
 	for _, name := range names {
 		s, err := set.Get(name)
@@ -53,19 +54,18 @@ func cut(g series.Gap) string {
 	return fmt.Sprintf("the %s was cut from %s to %s (%s)", g.Source(), seconds(g.From), seconds(g.To), g.Reason)
 }
 
-// straddles says whether the gap lies over the begin or the end of the interval
-// and the series has a change of which nobody can tell on which side it was.
+// straddles reports whether the gap spans the start or end of the interval and the series has a
+// change that could have happened on either side of it.
 func straddles(g series.Gap, s *series.Series, in series.Interval) bool {
 	return slices.ContainsFunc(s.Points, func(p series.Point) bool {
 		return p.T <= g.To && (g.From <= in.From && in.From < p.T || g.From <= in.To && in.To < p.T)
 	})
 }
 
-// doubtful finds a gap for which nobody can tell whether the point was in force
-// inside the interval. When the watch was cut as the interval began, what came
-// with what was missed may be older than it, and what was in force before may
-// have been over. And what was put together from several objects while a watch
-// lost changes may never have been.
+// obscuringGap returns a gap that makes it uncertain whether p applied during the interval, or nil.
+// If the watch was down at the start of the interval, a point delivered on reconnection may predate
+// the interval, and the previous value may already have been replaced. A point composed from
+// several objects during a lossy gap may describe a state that never existed.
 func doubtful(set *series.Set, s *series.Series, in series.Interval, p series.Point) *series.Gap {
 	for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: in.From}) {
 		late := func(p series.Point) bool { return in.From < p.T && p.T <= g.To }
@@ -81,8 +81,8 @@ func doubtful(set *series.Set, s *series.Series, in series.Interval, p series.Po
 	return nil
 }
 
-// certain is the first of the points that was surely in force inside the
-// interval, else the first point, with the gap that makes all of them doubtful.
+// firstCertain returns the first point that certainly applied during the interval. If there is
+// none, it returns the first point and the gap that obscures it.
 func certain(set *series.Set, s *series.Series, in series.Interval, points []series.Point) (series.Point, *series.Gap) {
 	for _, p := range points {
 		if doubtful(set, s, in, p) == nil {

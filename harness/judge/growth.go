@@ -7,9 +7,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Growth: by how much a counter, such as the reconciles of a controller, grows inside
-// the window: from Min to Max, both included. Samplers keep only what changed, so a
-// counter that stands still is told from one that nobody read by Alive and For, as in Quiet.
+// Growth checks that a counter, such as a controller's reconcile count, grows by Min to Max
+// (inclusive) in the window. Samplers record only changes, so Alive and For distinguish a constant
+// counter from one that was not sampled, as in Quiet.
 type Growth struct {
 	Of         string
 	Min, Max   float64 // Max may be Unbounded

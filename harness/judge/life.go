@@ -7,9 +7,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Lifeless says why it proves nothing that nothing happened in the interval: a part
-// that could have acted may not have worked for so long of it. It is "" where each did,
-// and for recordings without signs of life. Away is a part that is not to be there.
+// LivenessProblem explains why inactivity in the interval proves nothing: a component may have been
+// running for less than the required time. It returns "" if all components ran long enough or the
+// recording has no heartbeats. The component named by absent is expected to be down.
 func Lifeless(set *series.Set, in series.Interval, long time.Duration, away string) string {
 	for _, part := range set.Parts() {
 		signs := set.Signs[part]
@@ -21,9 +21,9 @@ func Lifeless(set *series.Set, in series.Interval, long time.Duration, away stri
 	return ""
 }
 
-// aftermath is the interval and what follows until the script does something else, or
-// the recording ends: what a part that stood still was to do in the interval comes when
-// it goes on. Recordings without signs of life were made to be judged without it.
+// extendToNextStep extends the interval to the start of the next script step or the end of the
+// recording, because a stalled component does its work late. Recordings without heartbeats predate
+// this rule and keep the interval unchanged.
 func aftermath(set *series.Set, in series.Interval) series.Interval {
 	if len(set.Signs) == 0 {
 		return in

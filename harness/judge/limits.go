@@ -2,7 +2,7 @@ package judge
 
 import "reckon.dev/reckon/harness/recording/series"
 
-// LimitOf is the limit that a drill sets for a guard, or else the usual one.
+// LimitOf returns the drill's limit for a guard, or the fallback if it sets none.
 func LimitOf(limits map[string]float64, id string, usual float64) float64 {
 	if limit, ok := limits[id]; ok {
 		return limit
@@ -10,20 +10,18 @@ func LimitOf(limits map[string]float64, id string, usual float64) float64 {
 	return usual
 }
 
-// Guards on a client's requests.
+// IDs of the guards on a client's requests.
 const (
 	ErrorsGuard  = "errors"
 	LatencyGuard = "latency"
 )
 
-// usualLatency is the limit on the 99th percentile of one second's answers, in
-// milliseconds, unless the drill sets one.
+// defaultLatencyLimit is the default limit on p99 latency over one second, in milliseconds.
 const usualLatency = 500
 
-// RequestGuards limit what of a client's requests fails, in percent of one
-// second's, and how long the answers take, over the requests that were sent when
-// they were due. The series are those of series.RequestDefinitions; what errors
-// rest on, and what is expected, is for the caller to say.
+// RequestGuards returns guards on a client's error rate (percent per one-second window) and
+// latency. Both count only requests that were sent on schedule, and read the series of
+// series.RequestDefinitions. The caller sets the expected values and the error guard's Basis.
 func RequestGuards(client string, sentences map[string]string, limits map[string]float64, usualErrors float64, window series.Window) (errors, latency Guard) {
 	of := func(id, name string, usual float64) Guard {
 		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.PunctualName(name), Limit: LimitOf(limits, id, usual), Window: window}

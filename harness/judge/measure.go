@@ -11,49 +11,47 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Measure is what a report tells of a client's requests without judging it.
+// Measure defines statistics on a client's requests that are reported but not judged.
 type Measure struct {
 	Title  string
 	Client string
-	// Periods are the parts of the run that are told of, one by one.
+	// Periods are the parts of the run to report separately.
 	Periods []Period
-	// Versions are those whose shares are told; without any, all that answered the
-	// client at any time.
+	// Versions lists the versions whose shares are reported. It defaults to all that responded.
 	Versions []string
-	// Busiest is of how many pods the requests per second are told.
+	// TopPods is the number of busiest pods whose request rate is reported.
 	Busiest int
-	// Delays are times that are told of.
+	// Delays are the propagation delays to report.
 	Delays []Delay
-	// Level is that of each interval of a share on its own, 0.95 if 0: what a
-	// reader expects of an error bar.
+	// Level is the confidence level of each share's interval. The default is 0.95, which readers
+	// expect of an error bar.
 	Level float64
 }
 
-// Period is a named part of a window: all of it, or where conditions hold together.
+// Period is a named window, optionally narrowed to the times when all While conditions hold.
 type Period struct {
 	Name   string
 	While  []Cond
 	Window series.Window
 }
 
-// Delay is how long the changes of a weight took: to the same value of another
-// series, or to the first answer that the weight before could not have given.
+// Delay measures how long weight changes take to propagate: until another series has the same
+// value, or until the first response that the old weight could not have produced.
 type Delay struct {
 	Name string
-	// From is the series of the weight, in percent.
+	// From names the series of the weight, in percent.
 	From string
-	// To is the series that follows, "" for answers.
+	// To names the series that follows From. It is empty if Responses is set.
 	To string
-	// Answers is what the weight From is for. Only changes from 0 and from 100 show
-	// in a first answer, and only where requests are so many that the first of them
-	// is not long in coming.
+	// Responses selects the requests that the weight applies to. A single response reveals only a
+	// change from 0 or from 100, and only if the request rate is high enough.
 	Answers *Aim
-	// Within is how long a change is waited for.
+	// Within is the longest time to wait for a change to arrive.
 	Within time.Duration
 	Window series.Window
 }
 
-// MeasureResult is what was measured.
+// MeasureResult holds the statistics of one Measure.
 type MeasureResult struct {
 	Title   string         `json:"title"`
 	Client  string         `json:"client"`
@@ -61,10 +59,10 @@ type MeasureResult struct {
 	Delays  []DelayResult  `json:"delays,omitempty"`
 }
 
-// PeriodResult tells of the requests that were due in a period's whole intervals.
+// PeriodResult summarizes the requests in the bins that lie entirely inside a Period.
 type PeriodResult struct {
 	Name string `json:"name"`
-	// Seconds is how long these intervals are together.
+	// Seconds is the total length of those bins.
 	Seconds  float64             `json:"seconds"`
 	Due      int64               `json:"due"`
 	Answered int64               `json:"answered"`
@@ -73,18 +71,18 @@ type PeriodResult struct {
 	Versions []VersionResult     `json:"versions,omitempty"`
 	Latency  *LatencyResult      `json:"latency,omitempty"`
 	Pods     []PodResult         `json:"pods,omitempty"`
-	// Note says why something is missing.
+	// Note explains missing data.
 	Note string `json:"note,omitempty"`
 }
 
-// VersionResult is the share of the requests due that a version answered.
+// VersionResult is the share of scheduled requests that one version served.
 type VersionResult struct {
 	Version string `json:"version"`
 	Estimate
 }
 
-// LatencyResult is the latency of the answers in milliseconds. Each number is the
-// lowest value of its histogram bucket: the true one is up to ErrorPercent greater.
+// LatencyResult holds response latencies in milliseconds. Each number is the lower bound of its
+// histogram bucket; the true value is up to ErrorPercent higher.
 type LatencyResult struct {
 	N            int64   `json:"n"`
 	P50          float64 `json:"p50"`
@@ -94,7 +92,7 @@ type LatencyResult struct {
 	ErrorPercent float64 `json:"errorPercent"`
 }
 
-// PodResult is what a pod answered.
+// PodResult counts the requests that one pod served.
 type PodResult struct {
 	Pod       string  `json:"pod"`
 	Version   string  `json:"version"`
@@ -102,16 +100,16 @@ type PodResult struct {
 	PerSecond float64 `json:"perSecond"`
 }
 
-// DelayResult tells how long changes took, in seconds.
+// DelayResult summarizes the propagation delays of a Delay, in seconds.
 type DelayResult struct {
 	Name string `json:"name"`
-	// Changes is how many there were, N how many of them were measured.
+	// Changes counts the weight changes, and N those that could be measured.
 	Changes int     `json:"changes"`
 	N       int     `json:"n"`
 	Min     float64 `json:"min"`
 	Median  float64 `json:"median"`
 	Max     float64 `json:"max"`
-	// Error is by how much a time may be too long.
+	// Error is the maximum overestimate of a delay.
 	Error float64 `json:"error"`
 	Note  string  `json:"note,omitempty"`
 }
@@ -138,7 +136,7 @@ func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 	return out, nil
 }
 
-// Series are those that a measure reads.
+// Series returns the names of the series that m reads.
 func (m Measure) Series() []string {
 	var out []string
 	for _, p := range m.Periods {
@@ -180,7 +178,7 @@ func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 	return r, nil
 }
 
-// note says what is missing of the requests.
+// note explains why the requests are incomplete, or returns "".
 func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Tally) string {
 	for _, part := range parts {
 		for _, g := range set.GapsOf([]string{series.TrafficResource(m.Client)}, part) {
@@ -193,7 +191,7 @@ func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Ta
 	return ""
 }
 
-// holding is where all conditions hold together, in parts of the interval.
+// intervalsWhere returns the parts of the interval in which all conditions hold.
 func holding(set *series.Set, conds []Cond, in series.Interval) ([]series.Interval, error) {
 	if len(conds) == 0 {
 		return []series.Interval{in}, nil
@@ -251,7 +249,7 @@ func latencies(h *series.Histogram) *LatencyResult {
 	return r
 }
 
-// busiest are the pods that answered the most.
+// busiestPods returns the n pods that served the most requests.
 func busiest(t *series.Tally, n int) []PodResult {
 	var out []PodResult
 	for pod, count := range t.Pods {
@@ -312,12 +310,12 @@ func joinNotes(a, b string) string {
 	return a + "; " + b
 }
 
-// longestWait is how long the first request that takes a new way may be in
-// coming at most, for the time to its answer to say something of the change.
+// maxDetectionDelay is the longest acceptable expected wait for the first request on a new route.
+// Beyond it, the measured delay reflects the request rate more than the change.
 const longestWait = time.Second
 
-// answers measures from each change to the end of the first interval with an
-// answer that the weight before could not have given.
+// measureResponses measures from each weight change to the end of the first bin with a response
+// that the old weight could not have produced.
 func (d Delay) answers(set *series.Set, from *series.Series, in series.Interval, r *DelayResult) {
 	var took []time.Duration
 	var worst time.Duration
@@ -349,9 +347,9 @@ func (d Delay) answers(set *series.Set, from *series.Series, in series.Interval,
 	r.Error = round(worst)
 }
 
-// wait is how much later than the change took effect its first answer may be
-// counted: until the end of an interval, and until a request takes the new way,
-// which 99 of 100 times has happened when 4.6 were expected to (e^-4.6 = 0.01).
+// detectionDelay returns how long after a change takes effect its first response may be counted,
+// and whether that is acceptable. It is one bin plus the wait for a request on the new route. That
+// request has arrived with 99 % probability once 4.6 are expected (e^-4.6 = 0.01).
 func (d Delay) wait(bins []series.Bin, before, after float64) (time.Duration, bool) {
 	moved := after
 	if before == 100 {
@@ -366,8 +364,8 @@ func (d Delay) wait(bins []series.Bin, before, after float64) (time.Duration, bo
 	return coming + t.Span/time.Duration(t.Bins), coming <= longestWait
 }
 
-// first is the end of the first interval with an answer of the version, where it
-// had no weight before, or else with one of another version.
+// firstShiftedResponse returns the end of the first bin with a response from the version (old
+// weight 0) or from any other version (old weight 100).
 func (d Delay) first(bins []series.Bin, before float64) (time.Duration, bool) {
 	for i := range bins {
 		t := series.Sum(bins[i : i+1])

@@ -5,9 +5,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// RequestPanels draw the series of series.RequestDefinitions: the share of each
-// version with its interval, together with the given lines of weights, the
-// failures by cause and the latency.
+// RequestPanels returns three panels for the series of series.RequestDefinitions: each version's
+// share with its confidence interval and the given weight lines, failures by cause, and latency.
 func RequestPanels(client string, versions []string, weights ...Line) []Panel {
 	shares := Panel{Title: "Share of the requests answered", Unit: "%, in 1 s, with its 95 % interval", Lines: weights}
 	for _, version := range versions {

@@ -7,26 +7,25 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Path: every change of the joint state of several series, in store order, is a
-// move that a model allows. It begins with the state at the window's begin.
+// StatePath checks that a model allows every transition of the combined state of several series. It
+// starts from the state at the start of the window and follows resourceVersion order.
 type Path struct {
 	Of []string
-	// Rule is the model in a few words, for people.
+	// Rule is a short description of the model for reports.
 	Rule string
-	// Begin starts a walk. The walk is told each joint state in order, the first
-	// one included, with one value for each series; an error says in one line why
-	// the state cannot follow.
+	// NewValidator returns a validator for one evaluation. The validator receives every state in
+	// order, including the first, with one value per series.
 	Begin func() Walk
-	// Least is how many moves the path must have at least: a path without moves
-	// proves nothing where the model predicts some.
+	// MinTransitions is the minimum number of transitions. A path without any proves nothing if the
+	// model predicts some.
 	Least int
-	// Saw says what a path that was allowed was, for people: it gets the values
-	// of every state. Without it, the number of moves is what is said.
+	// Describe summarizes a valid path from all its states. By default, the report shows the number
+	// of transitions.
 	Saw    func(states [][]series.Value) string
 	Window series.Window
 }
 
-// Walk is one walk along a path.
+// StateValidator returns a one-line error if state cannot follow the states it received before.
 type Walk func(state []series.Value) error
 
 func (c Path) Series() []string  { return c.Of }
@@ -67,9 +66,9 @@ func (c Path) Eval(set *series.Set) (Finding, error) {
 	return hidden(set, in, false, f, c.Of...), nil
 }
 
-// broken says which state could not follow. A gap before it makes that doubtful
-// when moves between may be missing: it lost changes, or delivered some so late
-// that they lie on the other side of the window's begin or end.
+// broken returns the finding for an invalid transition. The finding is inconclusive if an earlier
+// gap may hide intermediate states, because it lost changes or delayed them past the window's start
+// or end.
 func (c Path) broken(set *series.Set, in series.Interval, states []series.Joint, why error) Finding {
 	last := states[len(states)-1]
 	at := last.T

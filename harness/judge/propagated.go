@@ -8,10 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Propagated: every change of one series is followed by the same value of
-// another one within a limit, as a weight that is stored by the weight that is
-// delivered. A change that another one overtakes within the limit need not be
-// seen, and then one back to what is delivered already need not be either.
+// Propagated checks that series To follows every change of series From within a limit, for example
+// that istiod delivers each stored weight. A change that is superseded within the limit need not
+// arrive. Neither does a following change back to the value that To still has.
 type Propagated struct {
 	From, To string
 	Within   time.Duration
@@ -39,28 +38,27 @@ func (c Propagated) Eval(set *series.Set) (Finding, error) {
 	return c.finding(set, from, to, in, all), nil
 }
 
-// followed is a change with when the other series had its value.
+// propagation pairs a change with the point at which the other series took its value.
 type followed struct {
 	change series.Point
 	at     series.Point
 	seen   bool
-	// overtaken: the next change came before the limit.
+	// overtaken reports that the next change came within the limit.
 	overtaken bool
-	// already: the other series had the value, as the change before was overtaken.
+	// already reports that the other series still had the value, because the previous change never
+	// arrived.
 	already bool
 }
 
 func (f followed) took() time.Duration { return f.at.T - f.change.T }
 
-// watchLag is how much later the recorder's watch may deliver a change than that
-// of istiod: both are sent it by the same API server at the same time, and the
-// recorder may be busy.
+// watchLag is how much later than istiod the recorder may receive a change. The API server sends it
+// to both at once, but the recorder may be busy.
 const watchLag = 500 * time.Millisecond
 
-// follow finds for each change inside the interval the first time at which the
-// other series takes its value: after the match before it, and not before the
-// change but for the lag of the watch. What came back before it was delivered is
-// delivered for the newest change to that value.
+// matchChanges finds, for each change in the interval, when the other series first took its value.
+// A match must come after the previous match and at most watchLag before the change. If a value is
+// set twice before it is delivered, the delivery matches the later change.
 func follow(from, to *series.Series, in series.Interval, within time.Duration) []followed {
 	targets := to.Changes(series.Interval{From: 0, To: in.To + within})
 	var out []followed
@@ -87,14 +85,12 @@ func follow(from, to *series.Series, in series.Interval, within time.Duration) [
 	return out
 }
 
-// repeated says whether one of the changes came to the same value before it was
-// delivered.
+// repeated reports whether a later change set the same value before it was delivered.
 func repeated(later []series.Point, delivered series.Point) bool {
 	return slices.ContainsFunc(later, func(p series.Point) bool { return p.Value == delivered.Value && p.T <= delivered.T })
 }
 
-// changesOf are the changes inside an interval without the value at its begin,
-// or else the first that was ever known.
+// changesOf returns the changes in an interval, without the initial value.
 func changesOf(s *series.Series, in series.Interval) []series.Point {
 	points := s.Changes(in)
 	return points[min(1, len(points)):]
@@ -106,7 +102,7 @@ func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.
 	for _, p := range all {
 		switch miss := c.missed(set, from, to, f, p); miss.Status {
 		case Broken:
-			return miss // seen is seen: no other gap can undo it
+			return miss // a gap elsewhere cannot undo an observed violation
 		case Inconclusive:
 			unclear = miss
 		}
@@ -117,7 +113,7 @@ func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.
 	return hidden(set, in, false, f, c.From)
 }
 
-// missed judges one change: a gap matters only to those that it may have delayed.
+// evalChange evaluates one change. Only gaps that may have delayed this change affect it.
 func (c Propagated) missed(set *series.Set, from, to *series.Series, f Finding, p followed) Finding {
 	if p.seen || p.already {
 		return untimely(set, series.Interval{From: min(p.change.T, p.at.T), To: max(p.change.T, p.at.T)}, f, from, to)
@@ -136,7 +132,8 @@ func (c Propagated) missed(set *series.Set, from, to *series.Series, f Finding, 
 	return untimely(set, when, f, from, to)
 }
 
-// untimely makes a finding on times inconclusive where a gap made them so.
+// checkTimingGaps makes a finding about timing inconclusive if any series has a gap in the
+// interval.
 func untimely(set *series.Set, in series.Interval, f Finding, tracks ...*series.Series) Finding {
 	for _, s := range tracks {
 		for _, g := range set.GapsOf(s.Resources, in) {
@@ -146,7 +143,7 @@ func untimely(set *series.Set, in series.Interval, f Finding, tracks ...*series.
 	return f
 }
 
-// sayTimes tells how long it took: "7 changes, 0.125 s to 0.238 s (median 0.161 s)".
+// formatDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
 func sayTimes(all []followed) string {
 	var took []time.Duration
 	already, overtaken, missed := 0, 0, 0
@@ -179,11 +176,10 @@ func changeCount(n int) string {
 	return fmt.Sprintf("%d changes", n)
 }
 
-// extent is how a number of times lie.
 type extent struct{ least, median, greatest time.Duration }
 
-// spread of no times is none. The median of an even number is the mean of the
-// two in the middle.
+// summarizeDurations returns the minimum, median and maximum, or false if ds is empty. The median
+// of an even count is the mean of the middle two.
 func spread(ds []time.Duration) (extent, bool) {
 	if len(ds) == 0 {
 		return extent{}, false

@@ -8,13 +8,13 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Quiet: none of the series changes inside the window, nor after it until the
-// script does something else. Faults like to start after the drill "ended".
-// Silence proves something only while everybody works who could break it: each
-// part that gives signs of life must have worked for at least For, but for Away,
-// which is not to be there. Alive is a series that changes all the time, and may
-// not be silent for longer than MaxSilence. And the component may be asked for
-// something afterwards: Proof is what then became true.
+// Quiet checks that none of the series changes from the start of the window until the script's next
+// step. Many faults begin only after an update appears to be complete.
+//
+// Inactivity proves something only while the components are running. Every component with
+// heartbeats, except AbsentComponent, must have run for at least For. Alive optionally names a
+// series that changes constantly and must not pause for longer than MaxSilence. Proof optionally
+// requires the component to react to a later request.
 type Quiet struct {
 	Of         []string
 	For        time.Duration
@@ -25,14 +25,14 @@ type Quiet struct {
 	Window     series.Window
 }
 
-// Proof is a condition that holds at the end of a window, and was not true
-// before it: what a component that lives does when it is asked to.
+// LivenessProof is a condition that is false at the start of a window and true at its end. It shows
+// that a component still reacts to requests.
 type Proof struct {
 	Cond   Cond
 	Window series.Window
 }
 
-// missing says why the proof was not given, "" if it was.
+// missing explains why the proof failed, or returns "" if it succeeded.
 func (p Proof) missing(set *series.Set) (string, error) {
 	s, err := set.Get(p.Cond.Series)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c Quiet) Series() []string {
 
 func (c Quiet) witnesses() []string { return []string{c.Alive} }
 
-// silence is the longest time inside the interval without a point of the series.
+// longestSilence returns the longest time in the interval without a point of the series.
 func silence(s *series.Series, in series.Interval) time.Duration {
 	var longest time.Duration
 	last := time.Duration(0)
@@ -97,7 +97,7 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 		changes := s.Changes(aftermath(set, in))
 		samples += len(changes)
 		if _, known := s.At(in.From); known && s.Kind == series.State {
-			changes = changes[1:] // the value at the begin
+			changes = changes[1:] // skip the initial value
 		}
 		if len(changes) > 0 {
 			p, gap := certain(set, s, in, changes)
@@ -132,7 +132,7 @@ func (c Quiet) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	lasted := in.To - in.From
-	if len(set.Signs) > 0 { // it lasts until all have worked for so long, which says nothing of what moves
+	if len(set.Signs) > 0 { // the window was extended until all components had run for c.For; its length is incidental
 		lasted = c.For
 	}
 	f := Finding{Status: Held, Observed: "no change for " + seconds(lasted), Samples: samples}

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Counted says which requests a check counts.
+// RequestKind selects which requests a check counts: scheduled, served or failed.
 type Counted string
 
 const (
@@ -19,36 +19,35 @@ const (
 	Failed   Counted = "failed"
 )
 
-// Requests: how many requests of a client came to something inside the window,
-// from Min to Max, both included.
+// Requests checks that the number of a client's scheduled, served or failed requests in the window
+// is between Min and Max, inclusive.
 type Requests struct {
 	Client string
 	Count  Counted
-	// Versions are those whose answers count; without any, all do.
+	// Versions limits the count to responses from these versions. Empty means all.
 	Versions []string
-	// Causes are those whose failures count; without any, all but
-	// recording.ClientRace, which is no fault of what is under test.
+	// Causes limits the count to failures with these causes. Empty means all except
+	// recording.ClientRace, which is not a fault of the system under test.
 	Causes   []recording.Cause
 	Min, Max int64
 	Window   series.Window
-	// Part is the part of the window that is counted; without one, all of it. Of a
-	// part only whole intervals of the client count: where it begins and ends is
-	// known no better than that.
+	// Part optionally narrows the window. Only bins entirely inside the part count, because its
+	// bounds are no more precise than a bin.
 	Part *Part
 }
 
-// Part is a part of a window: where conditions hold together, each stretch of it
-// with its begin and its end moved, or all that lies outside of these.
+// WindowPart selects the periods of a window in which all While conditions hold. From and To shift
+// the start and end of each period. Outside inverts the selection.
 type Part struct {
 	While    []Cond
 	From, To time.Duration
 	Outside  bool
 }
 
-// Unlimited is a Max that nothing passes.
+// Unlimited is the Max of a Requests check with no upper limit.
 const Unlimited = math.MaxInt64
 
-// Lost: no request of the client fails of the causes inside the window.
+// NoFailures returns a check that no request of the client fails with these causes in the window.
 func Lost(client string, window series.Window, causes ...recording.Cause) Requests {
 	return Requests{Client: client, Count: Failed, Causes: causes, Window: window}
 }
@@ -68,7 +67,7 @@ func (p *Part) series() []string {
 	return out
 }
 
-// of cuts the part out of an interval.
+// intervals returns the periods of in that the part selects.
 func (p *Part) of(set *series.Set, in series.Interval) ([]series.Interval, error) {
 	stretches, err := holding(set, p.While, in)
 	if err != nil {
@@ -144,7 +143,7 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	f := Finding{Status: Held, Observed: c.say(tally, least, most), Samples: int(tally.Due)}
 	switch {
 	case least > c.Max && c.Part == nil:
-		return c.broken(f, whole, least), nil // seen is seen: no gap can undo it
+		return c.broken(f, whole, least), nil // a gap cannot undo an observed violation
 	case least > c.Max:
 		f = c.broken(f, whole, least)
 	case most < c.Min:
@@ -155,8 +154,7 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	return untold(set, c.Client, in, hidden(set, in, true, f, c.Series()...)), nil
 }
 
-// bins are the intervals that count, and those that lie across the begin or the
-// end of the window.
+// bins returns the bins inside the window and those that span its start or end.
 func (c Requests) bins(set *series.Set, in series.Interval) (whole, edges []series.Bin, err error) {
 	if c.Part == nil {
 		return counted(set.WholeBins(c.Client, in)), counted(set.EdgeBins(c.Client, in)), nil
@@ -178,7 +176,7 @@ func (c Requests) count(t *series.Tally) int64 {
 	return t.Failed(c.Causes...)
 }
 
-// say names the causes of what failed, whether they count or not.
+// describe formats the observed count. For failures it lists all causes, including uncounted ones.
 func (c Requests) say(t *series.Tally, least, most int64) string {
 	text := fmt.Sprintf("%d of %d", least, t.Due)
 	if most > least {
@@ -213,7 +211,7 @@ func (c Requests) why(n int64) string {
 	return fmt.Sprintf("%d requests %s; predicted: %s", n, were, c.Predicted())
 }
 
-// broken points at the first interval that has one of them.
+// broken marks f as broken at the first bin with a counted request.
 func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
 	f.Status, f.Why = Broken, c.why(n)
 	for i := range bins {
@@ -230,7 +228,7 @@ func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
 	return f
 }
 
-// text is the error of the first failure that counts.
+// firstError returns the error message of the bin's first counted failure.
 func (c Requests) text(b *series.Bin) string {
 	if c.Count != Failed {
 		return ""

@@ -8,9 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Sequence: the series takes exactly these values, in this order, nothing between.
-// Witness is as in Count, for sequences of events: where it was seen, no event
-// is an observation too.
+// Sequence checks that a series takes exactly the given values, in order. For event series,
+// LivenessSeries works as in Count: if it has points, an empty sequence is a valid observation.
 type Sequence struct {
 	Of      string
 	Want    []series.Value
@@ -18,7 +17,7 @@ type Sequence struct {
 	Window  series.Window
 }
 
-// Numbers makes values of numbers.
+// Numbers converts integers to series values.
 func Numbers(ns ...int) []series.Value {
 	out := make([]series.Value, len(ns))
 	for i, n := range ns {
@@ -75,7 +74,7 @@ func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval,
 		f.Why = fmt.Sprintf("%s was never seen; %s was predicted", c.Of, c.Want[i])
 	}
 	for _, g := range set.GapsOf(s.Resources, in) {
-		// What is missing may have happened inside a gap; what is too much, before the window.
+		// A missing value may have been lost in a gap, and an extra one may predate the window.
 		if !g.Lossless && isSubsequence(got, c.Want) || straddles(g, s, in) {
 			return doubt(f, g)
 		}

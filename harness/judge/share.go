@@ -13,31 +13,31 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// Share: requests are answered in proportion to the weight that was delivered.
-// For each stretch in which the weight is constant, the weight lies within the
-// exact binomial interval of the share that was meant for the version. A weight
-// of 0 or 100 tolerates nothing.
+// TrafficShare checks that requests are routed in proportion to the delivered weight. In each
+// segment of constant weight, the exact binomial interval of the version's share must contain the
+// weight. A weight of 0 or 100 tolerates no stray request.
 type Share struct {
 	Aim
-	// Weight is the series of the weight delivered for the version, in percent. What
-	// its gaps make uncertain is left out.
+	// Weight names the series of the version's delivered weight, in percent. Requests are ignored
+	// while a gap makes the weight uncertain.
 	Weight string
-	// Also are series that say what the targets of the route lead to. Where one of
-	// them changes, a stretch ends too: it may take as long to arrive.
+	// TargetSeries name the series that show what the route's targets select. A change in one also
+	// starts a new segment, because it takes as long to propagate as a weight.
 	Also []string
-	// Propagation is left out at the begin of each stretch: how long answers may
-	// follow the weight before. PropagationBasis says where the number is from.
+	// Propagation is the time ignored at the start of each segment, while responses may still
+	// follow the old weight. PropagationBasis cites the source of that number.
 	Propagation      time.Duration
 	PropagationBasis string
-	// Level is that of all stretches together (Bonferroni), DefaultLevel if 0.
+	// Level is the confidence level over all segments (Bonferroni correction). It defaults to
+	// DefaultLevel.
 	Level float64
-	// Tell is the departure, in percentage points, that the requests of all
-	// stretches together must be enough to tell; DefaultTell if 0.
+	// Resolution is the deviation, in percentage points, that the total number of requests must be
+	// able to detect. It defaults to DefaultResolution.
 	Tell   float64
 	Window series.Window
 }
 
-// DefaultTell is fine enough to tell any two steps of a usual canary apart.
+// DefaultResolution, in percentage points, distinguishes any two steps of a typical canary.
 const DefaultTell = 5
 
 func (c Share) Series() []string { return append([]string{c.Weight}, c.Also...) }
@@ -55,16 +55,16 @@ func orDefault(v, otherwise float64) float64 {
 	return v
 }
 
-// stretch is a time of constant weight with the requests that were counted in it.
+// segment is a period of constant weight with its request counts.
 type stretch struct {
 	point    series.Point
 	from, to time.Duration
 	aimed
-	// leftOut were due while the weight was not known.
+	// leftOut counts the requests scheduled while the weight was unknown.
 	leftOut int64
-	// level is that of this stretch alone.
+	// level is the confidence level of this segment alone.
 	level float64
-	// stray is the first interval with a request that a weight of 0 or 100 rules out.
+	// stray is the first bin with a request that a weight of 0 or 100 rules out.
 	stray *series.Bin
 }
 
@@ -85,7 +85,7 @@ func (c Share) Eval(set *series.Set) (Finding, error) {
 	}
 	f := c.finding(all)
 	if f.Status == Broken {
-		return f, nil // seen is seen: no gap can undo it
+		return f, nil // a gap cannot undo an observed violation
 	}
 	if need := c.needed(all); int64(f.Samples) < need {
 		f.Status, f.Why = Inconclusive, fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d", f.Samples, c.tell(), need)
@@ -94,8 +94,7 @@ func (c Share) Eval(set *series.Set) (Finding, error) {
 	return untold(set, c.Client, in, f), nil
 }
 
-// stretches cuts the window where the weight changes and counts the requests of
-// each part.
+// segments splits the window at each weight change and counts the requests of each segment.
 func (c Share) stretches(set *series.Set, s *series.Series, in series.Interval) ([]stretch, error) {
 	var out []stretch
 	points, err := cuts(set, s, c.Also, in)
@@ -117,8 +116,8 @@ func (c Share) stretches(set *series.Set, s *series.Series, in series.Interval) 
 	return levelled(out, c.level()), nil
 }
 
-// cuts are where the weight changes, and where one of the other series does at
-// the same weight.
+// splitPoints returns a point with the current weight for every change of the weight or of one of
+// the other series.
 func cuts(set *series.Set, weight *series.Series, also []string, in series.Interval) ([]series.Point, error) {
 	until := series.Interval{To: max(in.To, set.End)}
 	points := weight.Changes(until)
@@ -138,8 +137,8 @@ func cuts(set *series.Set, weight *series.Series, also []string, in series.Inter
 	return slices.CompactFunc(out, func(a, b series.Point) bool { return a.T == b.T }), nil
 }
 
-// count takes the intervals that lie in the stretch as a whole: their requests
-// were due after the change had time to arrive, and sent before the next one.
+// count sums the bins that lie entirely in the segment: their requests were scheduled after the
+// change had time to propagate and were sent before the next change.
 func (c Share) count(set *series.Set, s *series.Series, bins []series.Bin, st *stretch, until time.Duration) {
 	tally := series.NewTally()
 	for i := range bins {
@@ -166,11 +165,11 @@ func (c Share) strays(b *series.Bin, weight float64) bool {
 	return weight == 0 && one.k > 0 || weight == 100 && one.k+one.unknown < one.n
 }
 
-// unknownWeight says whether a gap leaves open which weight was in force: while
-// it lasted, and until what it may have kept back had time to arrive. The stream
-// whose gaps are known is not the one that the requests follow: that tries again
-// after a time that grew with the outage, to as long as that at most
-// (internal/backoff/backoff.go, v1.85.0: times 1.6, of which 20 % are random).
+// unknownWeight reports whether a gap makes the effective weight uncertain during the interval. The
+// uncertainty lasts for the gap, then for its length again, then for the propagation time. The
+// traffic client has its own xDS stream, whose gaps are not recorded, and its reconnection backoff
+// can be as long as the outage (grpc-go internal/backoff/backoff.go, v1.85.0: factor 1.6, 20 %
+// jitter).
 func unknownWeight(set *series.Set, s *series.Series, in series.Interval, propagation time.Duration) bool {
 	for _, g := range set.GapsOf(s.Resources, series.Interval{To: in.To}) {
 		if in.From <= g.To+(g.To-g.From)+propagation {
@@ -180,8 +179,8 @@ func unknownWeight(set *series.Set, s *series.Series, in series.Interval, propag
 	return false
 }
 
-// levelled gives each stretch its level, so that all together have the level
-// asked for. Weights of 0 and 100 cannot break by chance and cost nothing.
+// assignLevels sets each segment's confidence level so that together they reach level. Weights of 0
+// and 100 cannot fail by chance, so they do not count as tests.
 func levelled(all []stretch, level float64) []stretch {
 	tests := 0
 	for _, st := range all {
@@ -248,8 +247,8 @@ func (c Share) why(st stretch, e Estimate) string {
 	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num), e.K, e.N, c.Version, percent(e.Percent), e.between())
 }
 
-// mostShares is up to how many stretches are told one by one in a line; the
-// table has them all.
+// maxInlineSegments is the maximum number of segments listed in the one-line summary. The detail
+// table lists all of them.
 const mostShares = 3
 
 func apart(n int64, what string) string {
@@ -259,7 +258,7 @@ func apart(n int64, what string) string {
 	return fmt.Sprintf(" (%s: %d)", what, n)
 }
 
-// title says what was left out, and why.
+// title returns the detail table's title, including which requests were ignored and why.
 func (c Share) title() string {
 	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all", c.Version, percent(100*c.level()))
 	if c.Propagation > 0 {
@@ -293,8 +292,8 @@ func (c Share) table(all []stretch) *Table {
 
 func (c Share) tell() float64 { return orDefault(c.Tell, DefaultTell) }
 
-// needed is how many requests all stretches together must have: what the weight
-// takes that is the hardest to tell.
+// requiredRequests returns the total number of requests needed to reach the resolution at the most
+// demanding weight.
 func (c Share) needed(all []stretch) int64 {
 	need, known := int64(1), map[string]bool{}
 	for _, st := range all {
@@ -306,9 +305,8 @@ func (c Share) needed(all []stretch) int64 {
 	return need
 }
 
-// RequestsToTell is how many requests it takes until the binomial interval of a
-// share that is just the weight reaches no further than some points from it, all
-// in percent.
+// RequiredSampleSize returns how many requests are needed for the binomial interval of a share
+// equal to weight (in percent) to stay within the given percentage points of it.
 func RequestsToTell(weight, points, level float64) int64 {
 	p, d := weight/100, points/100
 	if !(d > 0) {

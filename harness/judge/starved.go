@@ -8,15 +8,15 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// A pod is starved that stands still for starvedFor within starvedWithin: scripts take half a
-// second without a change for a controller at rest, and claims allow a second or two.
+// A pod counts as CPU-starved if it stalls for starvedFor within starvedWithin. Scripts treat half
+// a second without changes as an idle controller, and claims allow one or two seconds.
 const (
 	starvedFor    = time.Second
 	starvedWithin = 3 * time.Second
 )
 
-// starved says when the pod that a run was made in lacked the processor while its script
-// played; "" if it never did, and of a run in no pod.
+// starvationReason describes when the pod that hosted the run was CPU-starved during the script. It
+// returns "" if that never happened or the run was not in a pod.
 func starved(set *series.Set) string {
 	if len(set.Steps) == 0 {
 		return ""
@@ -35,12 +35,12 @@ func starved(set *series.Set) string {
 	return ""
 }
 
-// acceptLimit is far more than a replica takes to accept a connection while the machine keeps
-// up: 0.05 s were measured, and 3.4 s with twenty times more to do than it could.
+// acceptLimit is far longer than an istiod replica needs to accept a connection on a healthy host.
+// Measurements gave 0.05 s normally and 3.4 s at twentyfold overload.
 const acceptLimit = time.Second
 
-// Excused is a finding about proxies that connect in an interval. One that is broken is untold
-// where the machine did not keep up with them.
+// ExcuseSlowHost turns a broken finding into an inconclusive one if the host was too slow to accept
+// the proxies that connected during the interval.
 func Excused(f Finding, set *series.Set, in series.Interval) Finding {
 	if f.Status != Broken || set.Fleet == nil {
 		return f

@@ -2,18 +2,18 @@ package judge
 
 import "fmt"
 
-// Turn is a parameter on which hangs whether a guard is safe: with another value the
-// model answers otherwise.
+// DecisiveParam is a parameter for which another value flips a guard's predicted result.
 type Turn struct {
 	Guard string
-	// Param has the value Now, and turns the answer with Then.
+	// Changing Param from Current to Alternative flips the result.
 	Param, Now, Then string
-	// Worst is what the guard comes to then, and Safe whether that is within its limit.
+	// Worst is the guard's worst value with Alternative, and Safe reports whether it is within the
+	// limit.
 	Worst float64
 	Safe  bool
 }
 
-// longest is how long a present value may be to be told again.
+// maxCurrentLen is the maximum length of the clause that repeats the current value.
 const longest = 20
 
 func (t Turn) String() string {
@@ -22,7 +22,7 @@ func (t Turn) String() string {
 		word = "a safe"
 	}
 	now := fmt.Sprintf(", not %s,", t.Now)
-	if len(now) > longest { // it stands among the parameters
+	if len(now) > longest { // the report lists it with the parameters
 		now = ""
 	}
 	return fmt.Sprintf("with %s=%s%s the model predicts %s %.4g", t.Param, t.Then, now, word, t.Worst)

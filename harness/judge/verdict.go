@@ -14,7 +14,7 @@ import (
 // VerdictFormat names the schema of verdict.json.
 const VerdictFormat = "reckon/verdict/v1"
 
-// Outcome of a run. Nothing else exists, and none is silent.
+// Outcome is the overall result of a run. Every run ends with one of these four values.
 type Outcome string
 
 const (
@@ -24,16 +24,16 @@ const (
 	Invalid   Outcome = "invalid"
 )
 
-// Gate says what decides the outcome: "fail" or "report", for claims and guards.
+// Gate sets whether broken claims and guards fail the run ("fail") or are only reported ("report").
 type Gate struct {
 	Claims string `json:"claims,omitempty"`
 	Guards string `json:"guards,omitempty"`
-	// Abort ends a drill on a cluster of somebody's as soon as a guard is broken.
+	// Abort stops a drill on an existing cluster as soon as a guard is broken.
 	Abort bool `json:"abort,omitempty"`
 }
 
-// Verdict is the judgement of one run. It holds no clock and no path, so
-// judging the same recording again gives the same bytes.
+// Verdict is the result of judging one run. It contains no wall-clock time or file path, so judging
+// a recording again produces identical bytes.
 type Verdict struct {
 	Format     string        `json:"format"`
 	RunID      string        `json:"runID"`
@@ -47,7 +47,7 @@ type Verdict struct {
 	Guards     []GuardResult `json:"guards"`
 	// Stopped reports that the outcome is invalid only because the run was stopped deliberately.
 	Stopped bool `json:"stopped,omitempty"`
-	// Disagreements are when and why weights and answers did not agree.
+	// Disagreements lists when and why traffic weights and responses did not match.
 	Disagreements []Disagreement        `json:"disagreements,omitempty"`
 	Measures      []MeasureResult       `json:"measures,omitempty"`
 	Gate          Gate                  `json:"gate"`
@@ -55,12 +55,12 @@ type Verdict struct {
 	Notes         []string              `json:"notes,omitempty"`
 	Components    []recording.Component `json:"components"`
 	Cluster       recording.Cluster     `json:"cluster"`
-	// Facts is the number of facts in the recording, Lasted its length.
+	// Records is the number of records in the recording, and LastedSec is its duration.
 	Facts     int64   `json:"facts"`
 	LastedSec float64 `json:"lastedSeconds"`
 }
 
-// ClaimResult is one claim with what was found.
+// ClaimResult is the result of one claim.
 type ClaimResult struct {
 	ID        string   `json:"id"`
 	Sentence  string   `json:"sentence"`
@@ -72,35 +72,35 @@ type ClaimResult struct {
 	AtSec     *float64 `json:"atSeconds,omitempty"`
 	Objects   []string `json:"objects,omitempty"`
 	Samples   int      `json:"samples"`
-	// Detail is what the finding consists of, such as the stretches of a share.
+	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShare.
 	Detail *Table `json:"detail,omitempty"`
 }
 
-// GuardResult is one safety limit with the worst that was seen.
+// GuardResult is the result of one guard, with the worst observed value.
 type GuardResult struct {
 	ID       string   `json:"id"`
 	Sentence string   `json:"sentence"`
 	Basis    []string `json:"basis,omitempty"`
-	// Series is what the limit is on, Unit its unit.
+	// Series names the series that the limit applies to, and Unit is its unit.
 	Series string  `json:"series,omitempty"`
 	Unit   string  `json:"unit,omitempty"`
 	Limit  float64 `json:"limit"`
 	// Expected is the worst value that the model predicts, if it predicts one.
 	Expected *float64 `json:"expected,omitempty"`
 	Worst    *float64 `json:"worst,omitempty"`
-	// AboveSec is for how long the limit was passed, in seconds by receipt times.
+	// AboveSec is how long the limit was exceeded, in seconds, by the recorder's clock.
 	AboveSec float64  `json:"aboveSeconds"`
 	Status   Status   `json:"status"`
 	Why      string   `json:"why,omitempty"`
 	AtSec    *float64 `json:"atSeconds,omitempty"`
 	Objects  []string `json:"objects,omitempty"`
 	Samples  int      `json:"samples"`
-	// Notes say what is uncertain about the numbers, though the status is not.
+	// Notes describe uncertainty in the numbers that does not affect the status.
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Judge decides a run. Errors are programming errors (a claim on a series that
-// nothing defines); what the recording lacks ends in the verdict, not in an error.
+// Judge evaluates a prediction against a run's series. Missing data is reported in the verdict. An
+// error indicates a bug, such as a claim on an undefined series.
 func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdict, error) {
 	v := Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition,
@@ -139,7 +139,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	return v, nil
 }
 
-// Unreadable is the verdict of a run whose recording cannot be read.
+// UnreadableVerdict returns the invalid verdict of a run whose recording cannot be read.
 func Unreadable(h recording.Header, why string) Verdict {
 	return Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition, Scenario: h.Scenario,
@@ -148,8 +148,8 @@ func Unreadable(h recording.Header, why string) Verdict {
 	}
 }
 
-// decide: a fault of the environment outranks every finding, then what broke,
-// then what could not be told. No claim at all is inconclusive, never green.
+// decide sets the outcome. Environment faults take precedence, then broken results, then
+// inconclusive ones. A prediction without claims never passes.
 func (v *Verdict) decide(set *series.Set) {
 	for _, f := range set.Faults {
 		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", f.What, seconds(f.At), f.Detail))
@@ -192,8 +192,8 @@ func (v *Verdict) count() (broken, unclear []string) {
 	return broken, unclear
 }
 
-// ErrNotFinite is returned for a guard whose numbers cannot be compared, or
-// written as JSON. It is a programming error.
+// ErrNotFinite is returned if a guard's limit or expected value is NaN or infinite, which cannot be
+// compared or written as JSON. It indicates a bug.
 var ErrNotFinite = errors.New("not a finite number")
 
 func (g Guard) eval(set *series.Set) (GuardResult, error) {
@@ -204,8 +204,8 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	return r, err
 }
 
-// punctual says how much of the requests was not sent when it was due, and takes
-// the result back where that is most of it.
+// checkPunctuality notes how many bins the client sent late. It makes the result inconclusive if
+// more than half were late.
 func (g Guard) punctual(set *series.Set, r *GuardResult) {
 	in, ok := set.Resolve(g.Window)
 	if !ok {
@@ -271,7 +271,7 @@ func (g Guard) limit(set *series.Set) (GuardResult, error) {
 	return r, nil
 }
 
-// above are the points that pass the limit.
+// above returns the points that exceed the limit.
 func above(states []series.Joint, limit float64) []series.Point {
 	var out []series.Point
 	for _, st := range states {
@@ -282,7 +282,7 @@ func above(states []series.Joint, limit float64) []series.Point {
 	return out
 }
 
-// worstOf finds the first greatest state, and for how long the limit was passed.
+// worstOf returns the first state with the highest value and the total time above the limit.
 func worstOf(states []series.Joint, limit float64) (worst series.Joint, above time.Duration) {
 	for i, st := range states {
 		value := st.Points[0].Value.Num
@@ -298,7 +298,7 @@ func worstOf(states []series.Joint, limit float64) (worst series.Joint, above ti
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// round gives seconds with milliseconds, which is finer than any watch.
+// round converts d to seconds with millisecond precision, which is finer than any watch.
 func round(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
 func roundPtr(d *time.Duration) *float64 {

@@ -7,8 +7,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Within: the time from the first instant that satisfies From to the first
-// one after it that satisfies To lies between Min and Max.
+// Within checks that the time from when From first holds until To next holds is between Min and
+// Max.
 type Within struct {
 	From, To Cond
 	Min, Max time.Duration

@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// ageColumns bounds how many instants are looked at.
+	// ageColumns is the approximate number of time samples in the heat map.
 	ageColumns = 90
-	// faintest is the shade of a single connection: to be seen at all.
+	// minShade keeps a cell with a single connection visible.
 	faintest = 0.08
 )
 
-// ages draws how old the open connections are: a row for each class of ages, the
-// oldest on top, darker where there are more. A herd is a dark diagonal.
+// ages draws a heat map of connection ages, with one row per age bucket and the oldest on top.
+// Connections that opened together form a dark diagonal.
 func (b *chartBuilder) ages() {
 	width := b.run.Prediction.Chart.Ages
 	if width <= 0 || b.set.Fleet == nil || b.x.in.To <= b.x.in.From {

@@ -1,11 +1,11 @@
 package report
 
-// A predicted sequence has an order and no time. To draw it behind what was
-// observed, each observed value is matched with the predicted one it fulfils.
+// A predicted sequence has an order but no times. To draw it behind the observed line, each
+// observed value is matched with a predicted one.
 
-// alignment of an observed sequence with a predicted one.
+// alignment maps an observed sequence onto a predicted one.
 type alignment struct {
-	// match holds for each observed value the index of the predicted one, or -1.
+	// match holds, for each observed value, the index of its predicted value or -1.
 	match []int
 	// missing lists predicted values that were not observed, with the number
 	// of observed values before them.
@@ -14,7 +14,7 @@ type alignment struct {
 
 type missing struct{ predicted, after int }
 
-// followed says whether observed is predicted, neither more nor less.
+// followed reports whether the observed sequence equals the predicted one.
 func (a alignment) followed() bool {
 	for _, m := range a.match {
 		if m < 0 {
@@ -24,7 +24,7 @@ func (a alignment) followed() bool {
 	return len(a.missing) == 0
 }
 
-// cutShort says whether all that departs is that the end was not seen.
+// truncated reports whether the observed sequence is a prefix of the predicted one.
 func (a alignment) cutShort() bool {
 	for _, m := range a.match {
 		if m < 0 {
@@ -39,12 +39,11 @@ func (a alignment) cutShort() bool {
 	return true
 }
 
-// maxAlign bounds the table of the longest common subsequence.
+// maxAlign is the maximum size of the longest-common-subsequence table.
 const maxAlign = 1 << 22
 
-// align matches as much as can be matched in order (a longest common
-// subsequence), so that one value too many does not make every later one look
-// wrong. Sequences too long for that are matched from the start only.
+// align matches the sequences by their longest common subsequence, so that one extra value does not
+// make all later ones look wrong. Very long sequences are matched greedily from the start.
 func align(observed, predicted []float64) alignment {
 	a := alignment{match: make([]int, len(observed))}
 	next := common(observed, predicted)
@@ -66,7 +65,7 @@ func align(observed, predicted []float64) alignment {
 	return a
 }
 
-// common returns the length of the longest common subsequence of the tails
+// lcsLengths returns a function that gives the length of the longest common subsequence of
 // observed[i:] and predicted[k:].
 func common(observed, predicted []float64) func(i, k int) int {
 	n, m := len(observed), len(predicted)

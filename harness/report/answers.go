@@ -8,13 +8,12 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// Answers are those to the two questions that a run is asked: did the controller do what
-// the model says, and was that safe? Each has a word and a colour of its own, since no
-// word for both could say "as predicted, unsafe".
+// Summary holds the two headline results of a run: whether the controller behaved as predicted, and
+// whether that was safe. They are separate because a run can be "as predicted, unsafe".
 type Answers struct{ Predicted, Safe string }
 
-// The answers, beside those that are outcomes: invalid and inconclusive. Safe is "" where
-// nothing is said about safety.
+// Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safety is "" if it is
+// unknown.
 const (
 	predicted   = "as predicted"
 	unpredicted = "not as predicted"
@@ -23,15 +22,14 @@ const (
 	unsafe      = "unsafe"
 )
 
-// severity has the answers to the first question, the worst first.
+// predictionLabels returns the values of Summary.Prediction, worst first.
 func severity() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
 }
 
-// AnswersOf a run: claims give the first one, guards the second. A run that is invalid
-// or inconclusive says so in place of the first one. The former tells nothing else, the
-// latter may have seen enough to call it unsafe, and never to call it safe. The same holds
-// for a stopped run. A guard that broke although it was predicted safe is a wrong prediction.
+// Summarize derives Prediction from a run's claims and Safety from its guards. An invalid run has
+// no Safety. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
+// although it was predicted safe counts as a wrong prediction.
 func AnswersOf(v judge.Verdict) Answers {
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	out := Answers{Predicted: predicted}
@@ -61,13 +59,13 @@ func brokeUnexpectedly(g judge.GuardResult) bool {
 	return g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit
 }
 
-// String is "AS PREDICTED, UNSAFE".
+// String returns the labels in upper case: "AS PREDICTED, UNSAFE".
 func (a Answers) String() string { return strings.ToUpper(a.Plain()) }
 
-// Plain is the same within a sentence.
+// Plain returns the labels in lower case.
 func (a Answers) Plain() string { return strings.Join(a.words(), ", ") }
 
-// words are one or two.
+// words returns the non-empty labels.
 func (a Answers) words() []string {
 	if a.Safe == "" {
 		return []string{a.Predicted}
@@ -75,7 +73,7 @@ func (a Answers) words() []string {
 	return []string{a.Predicted, a.Safe}
 }
 
-// together are the answers of several runs: the worst of each. They are safe if all are.
+// combineSummaries returns the worst of each label. The result is safe only if all runs are.
 func together(of []Answers) Answers {
 	if len(of) == 0 {
 		return Answers{Predicted: string(judge.Undecided)}
@@ -100,13 +98,13 @@ func answersOf(vs []judge.Verdict) []Answers {
 	return out
 }
 
-// Totals count the answers of runs: "3 runs as predicted, 2 of them unsafe".
+// Totals counts runs by result: "3 runs as predicted, 2 of them unsafe".
 func Totals(vs []judge.Verdict) string {
 	first, second := totals("run", answersOf(vs))
 	return first + second
 }
 
-// totals are the counts of the first answer, and those of the second one behind them.
+// totals returns the prediction counts and the safety counts, to be printed in that order.
 func totals(noun string, of []Answers) (first, second string) {
 	var parts []string
 	for _, word := range severity() {
@@ -121,8 +119,8 @@ func totals(noun string, of []Answers) (first, second string) {
 	return all + ": " + strings.Join(parts, ", "), safety(of, "; ", fmt.Sprintf("the %d", len(of)))
 }
 
-// safety counts the second answer. Where some are safe and of others nothing is known,
-// both are said: the others might be anything.
+// safetyTotals formats the safety counts. If some runs are safe and the rest are unknown, it gives
+// both numbers, because the rest may be unsafe.
 func safety(of []Answers, lead, them string) string {
 	is := func(word string) int { return counted(of, func(a Answers) bool { return a.Safe == word }) }
 	switch bad, good := is(unsafe), is(safe); {

@@ -16,15 +16,15 @@ import (
 
 var campaignPage = parsed("campaign.html.tmpl")
 
-// Campaign is what the page of all runs of a command shows.
+// CampaignPage is the input for the HTML page that lists all runs of a campaign.
 type Campaign struct {
 	ID, Drill string
 	Runs      []Linked
-	// Missing is how many runs have no verdict.
+	// Missing is the number of runs without a verdict.
 	Missing int
 }
 
-// Linked is a run with the address of its own page, as seen from that of the campaign.
+// LinkedRun is a run with the URL of its report, relative to the campaign page.
 type Linked struct {
 	Run
 	Link string
@@ -43,8 +43,7 @@ type campaignView struct {
 	CourseHeight int
 }
 
-// campaignRow is a run in the list. Answer, Scenario and Versions are what it can be
-// chosen by.
+// campaignRow is one run in the list. Rows can be filtered by result, scenario and version.
 type campaignRow struct {
 	Linked
 	Answers  []badge
@@ -52,17 +51,17 @@ type campaignRow struct {
 	Story    string
 	Versions []string
 	RanIn    string
-	place    int // of its first answer by severity
+	place    int // index in predictionLabels
 }
 
-// filter is a choice of what is shown, by a field of the rows.
+// filter is a control that narrows the rows by one field.
 type filter struct {
 	Name    string
 	Choices []string
 }
 
-// CampaignHTML writes one page that needs nothing else but the pages that it leads to: all
-// runs, the worst first.
+// CampaignHTML writes a self-contained page that lists all runs, worst first, with links to their
+// reports.
 func CampaignHTML(w io.Writer, c Campaign) error {
 	v := campaignView{Campaign: c, CourseHeight: courseHeight}
 	var answers []Answers
@@ -98,7 +97,7 @@ func CampaignHTML(w io.Writer, c Campaign) error {
 
 func last(of []badge) badge { return of[len(of)-1] }
 
-// choices are the values of all rows, none where all have the same.
+// choices returns the sorted values to filter by, without those that every row has.
 func choices(rows []campaignRow, of func(campaignRow) []string) []string {
 	rowsWith := map[string]int{}
 	for _, r := range rows {
@@ -122,14 +121,14 @@ func (v campaignView) write(w io.Writer) error {
 		if err != nil {
 			return err
 		}
-		v.CSS += template.CSS(css) // ours, embedded: safe by origin
+		v.CSS += template.CSS(css) // embedded in the binary, so trusted
 	}
 	js, err := assets.ReadFile("campaign.js")
 	if err != nil {
 		return err
 	}
 	v.JS = template.JS(js)
-	// A template that fails half-way must not leave half a page behind.
+	// Render to a buffer, so that a template error leaves no partial page.
 	var out bytes.Buffer
 	if err := campaignPage().Execute(&out, v); err != nil {
 		return fmt.Errorf("rendering the campaign: %w", err)
@@ -138,14 +137,14 @@ func (v campaignView) write(w io.Writer) error {
 	return err
 }
 
-// A course is drawn in a thousand by courseHeight, of at most coursePoints values.
+// A sparkline is 1000 units wide and sparklineHeight high, with at most sparklinePoints values.
 const (
 	courseHeight = 30
 	coursePoints = 300
 )
 
-// CourseOf is the first line of a run's chart, small: the path of an SVG. It is "" for a
-// run without series, and one whose chart has no line of numbers.
+// Sparkline returns an SVG path of the first numeric line of a run's chart. It returns "" if the
+// run has no series or no such line.
 func CourseOf(r Run) string {
 	if r.Set == nil {
 		return ""
@@ -173,7 +172,7 @@ func thinned(points []series.Point) []series.Point {
 	return out
 }
 
-// over is a scale from zero to the highest value, with room for the width of the line.
+// sparklineScale returns a scale from zero to the maximum, with a margin for the line width.
 func over(values []float64) valueScale {
 	return valueScale{lo: min(0, slices.Min(values)), hi: max(1, slices.Max(values)), top: 2, bottom: courseHeight - 2}
 }

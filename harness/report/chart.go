@@ -13,14 +13,14 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// chart is the timeline as the template draws it: panels and lanes over one
-// time axis. All x are percent of the width, all y are pixels.
+// chart is the template data for the timeline: panels and lanes on one time axis. X coordinates are
+// percentages of the width, and y coordinates are pixels.
 type chart struct {
 	Caption string
-	// Bands: a line has a predicted sequence behind it. Intervals: one is measured,
-	// and has the interval of the true value behind it.
+	// Bands reports that some line has a predicted sequence, and Intervals that some line has a
+	// confidence interval.
 	Bands, Intervals bool
-	// Right is the room for the labels at the ends of the lines, in pixels.
+	// Right is the margin for the labels at the ends of the lines, in pixels.
 	Right  int
 	Ticks  []tick
 	Rules  []mark
@@ -40,7 +40,7 @@ type event struct {
 	Text    string
 }
 
-// hover is what the read-out script needs; the page is whole without it.
+// hover is the data for the hover script. The page also works without the script.
 type hover struct {
 	Seconds float64      `json:"seconds"`
 	Lines   []hoverTrack `json:"lines"`
@@ -51,19 +51,19 @@ type hoverTrack struct {
 	V []string  `json:"v"`
 }
 
-// chartBuilder holds what all parts of the chart share.
+// chartBuilder holds the state shared by all parts of a chart.
 type chartBuilder struct {
 	run Run
 	set *series.Set
 	x   timeScale
 	out *chart
-	// reached: the script got to the end of the window.
+	// reached reports whether the script ran to the end of the chart's window.
 	reached bool
 	color   map[string]int
 }
 
-// newChart lays out the timeline. It returns nil for a run without series.
-// Errors name a series that the chart asks for and nothing defines.
+// newChart lays out the timeline. It returns nil for a run without series, and an error if the
+// chart uses an undefined series.
 func newChart(r Run) (*chart, error) {
 	if r.Set == nil {
 		return nil, nil
@@ -100,18 +100,18 @@ func (b *chartBuilder) caption() string {
 	return text
 }
 
-// msec rounds to milliseconds, as the verdict does.
+// msec converts d to seconds with millisecond precision, as the verdict does.
 func msec(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// clock prints an instant as seconds on the chart.
+// clock formats a time as seconds since the start of the chart.
 func (b *chartBuilder) clock(t time.Duration) string {
 	return fmt.Sprintf("%.3f s", b.x.seconds(t))
 }
 
-// inWindow says whether an instant given in seconds of the recording is on the chart.
+// inWindow converts seconds of the recording to a time and reports whether it is on the chart.
 func (b *chartBuilder) inWindow(sec float64) (time.Duration, bool) {
 	t := time.Duration(sec * float64(time.Second))
-	// The verdict rounds down to milliseconds, so an instant at the very begin may seem to be before it.
+	// The verdict rounds down to milliseconds, which can move a time to just before the window.
 	return t, t >= b.x.in.From-time.Millisecond && t <= b.x.in.To
 }
 
@@ -137,7 +137,7 @@ func (b *chartBuilder) steps() {
 	b.lane(l)
 }
 
-// findings marks where what did not hold was seen.
+// findings marks the time at which each claim or guard broke.
 func (b *chartBuilder) findings() {
 	l := lane{Title: "What did not hold"}
 	put := func(class, label string, sec *float64, why string) {
@@ -161,11 +161,11 @@ func (b *chartBuilder) findings() {
 	b.lane(l)
 }
 
-// recorder shows what was not seen, and what made the run invalid.
+// recorder draws the recording's gaps and the faults that invalidated the run.
 func (b *chartBuilder) recorder() {
 	l := lane{Title: "Recorder"}
 	for _, g := range b.set.Gaps {
-		if g.From > b.x.in.To || g.To < b.x.in.From || g.Undefined() { // the panel shows where there is no value
+		if g.From > b.x.in.To || g.To < b.x.in.From || g.Undefined() { // the panel already shows undefined values
 			continue
 		}
 		label := fmt.Sprintf("%s cut for %s: %s", g.Source(), secs(msec(g.To-g.From)), gapMeaning(g))
@@ -190,7 +190,7 @@ func gapMeaning(g series.Gap) string {
 	return "changes may be lost"
 }
 
-// events gathers the chart's marks: events, and changes of state series.
+// events collects the chart's marks: events and changes of state series.
 func (b *chartBuilder) events() error {
 	for _, name := range b.run.Prediction.Chart.Marks {
 		s, err := b.set.Get(name)
@@ -206,8 +206,7 @@ func (b *chartBuilder) events() error {
 	return nil
 }
 
-// eventTitle says whose events they are: those of a controller under test, or
-// of what else the marks come from.
+// eventTitle returns the title of the event lane, which names the sources of the events.
 func (b *chartBuilder) eventTitle() string {
 	var others []string
 	for _, name := range b.run.Prediction.Chart.Marks {
@@ -223,7 +222,7 @@ func (b *chartBuilder) eventTitle() string {
 	return "Events: " + strings.Join(others, ", ")
 }
 
-// source is the component whose log a series is read from, or else its name.
+// source returns the component whose log a series comes from, or else the series name.
 func (b *chartBuilder) source(name string) string {
 	for _, d := range b.run.Prediction.Definitions {
 		if d.Name == name && d.Log != nil {
@@ -249,7 +248,7 @@ func (b *chartBuilder) lane(l lane) {
 	}
 }
 
-// colorOf gives lines of one label one colour in all panels.
+// colorOf returns the colour for a label, which is the same in all panels.
 func (b *chartBuilder) colorOf(label string) int {
 	c, ok := b.color[label]
 	if !ok {

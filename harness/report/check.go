@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 )
 
-// Check writes what a check found for a terminal: each cause once, the worst first.
+// CheckText writes the findings of a check for a terminal, grouped by cause, worst first.
 func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
@@ -57,7 +57,7 @@ func Check(w io.Writer, r *findings.Report, o TextOptions) error {
 	return t.err
 }
 
-// change tells what comes and goes with another state or version.
+// change prints the findings added and resolved since another revision or version.
 func (t *textWriter) change(c *findings.Change) {
 	t.causes("NEW", c.Come)
 	for _, gone := range findings.Causes(c.Gone) {
@@ -79,7 +79,7 @@ func (t *textWriter) change(c *findings.Change) {
 	}
 }
 
-// named are the first of some Rollouts.
+// nameRollouts names the first Rollout, with the total if there are several.
 func named(all []findings.Rollout) string {
 	if len(all) == 1 {
 		return all[0].Name
@@ -87,7 +87,7 @@ func named(all []findings.Rollout) string {
 	return fmt.Sprintf("%s, such as %s", count(len(all), "Rollout"), all[0].Name)
 }
 
-// fieldsOf are what differs of a Rollout.
+// fieldsOf describes the changed fields of a group of Rollouts.
 func fieldsOf(e findings.Edited) string {
 	var out []string
 	for _, f := range e.Fields {
@@ -103,7 +103,7 @@ func fieldsOf(e findings.Edited) string {
 	return strings.Join(out, "; ")
 }
 
-// word writes a text behind a word of its own colour.
+// labelled writes wrapped text after a coloured label.
 func (t *textWriter) word(word, text string) {
 	pad := strings.Repeat(" ", len(word)+2)
 	for i, line := range wrap(visible(text), t.o.Width-len(pad)) {
@@ -115,7 +115,7 @@ func (t *textWriter) word(word, text string) {
 	}
 }
 
-// causes tell what they are, what they do, where they stand, and what helps.
+// causes prints each cause with its effects, locations, fixes and reproduction command.
 func (t *textWriter) causes(word string, found []findings.Finding) {
 	for _, c := range findings.Causes(found) {
 		if c.Findings[0].Situation == findings.Unchecked {
@@ -145,7 +145,7 @@ func (t *textWriter) causes(word string, found []findings.Finding) {
 	}
 }
 
-// what is the field of a cause, or else its situation.
+// causeTitle returns the offending field and its value, or else the rule's description.
 func what(c findings.Cause) string {
 	if c.Field == "" {
 		return c.Findings[0].When
@@ -153,10 +153,10 @@ func what(c findings.Cause) string {
 	return c.Field + " is " + c.Now
 }
 
-// mostTold is how many places and edits are told unless somebody wants all.
+// maxListed is the maximum number of locations and fixes listed without --verbose.
 const mostTold = 3
 
-// tallied are the first of what Rollouts have, and how many have each.
+// formatCounts lists the first values, each with its number of workloads.
 func tallied(of []findings.Count, most int) string {
 	var out []string
 	for _, c := range of[:min(most, len(of))] {
@@ -172,7 +172,7 @@ func tallied(of []findings.Count, most int) string {
 	return strings.Join(out, ", ")
 }
 
-// harms are what a finding says, with its size.
+// formatViolations describes a finding's violations and the replica count at which they occur.
 func harms(f findings.Finding) string {
 	var out []string
 	for _, h := range f.Harms {
@@ -190,8 +190,8 @@ func harms(f findings.Finding) string {
 	return text
 }
 
-// command writes a command that is copied whole, over several lines if need be. A flag and its
-// value stay together.
+// command writes a shell command that can be copied, with line continuations if needed. A flag
+// stays on the same line as its value.
 func (t *textWriter) command(lead string, words []string) {
 	const more = ` \`
 	line := ""
@@ -210,7 +210,7 @@ func (t *textWriter) command(lead string, words []string) {
 	t.print("%s%s\n", lead, visible(line))
 }
 
-// checked is the last line.
+// checkSummary returns the last line of a check's report.
 func checked(r *findings.Report) string {
 	bad, not := r.Counts()
 	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.Version)

@@ -12,7 +12,7 @@ import (
 // CheckFormat names the schema of the JSON of a check.
 const CheckFormat = "reckon/check/v1"
 
-// CheckJSON writes all that a check found, with the exit code that the command ends with.
+// CheckJSON writes the report of a check as JSON, with the command's exit code.
 func CheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 	return encode(w, struct {
 		Format   string `json:"format"`
@@ -69,8 +69,8 @@ func markdownEdited(b *strings.Builder, c *findings.Change) {
 	}
 }
 
-// CheckJUnit writes a case for each Rollout. What could not be checked is an error, as CI
-// systems take "skipped" for green.
+// CheckJUnit writes one test case per workload. An object that could not be checked is an error,
+// because CI systems treat skipped tests as passed.
 func CheckJUnit(w io.Writer, r *findings.Report) error {
 	suite := junitSuite{Name: "reckon check", Time: seconds(0), Properties: []junitProperty{{"version argo-rollouts", r.Version}}}
 	for _, c := range r.Caveats {
@@ -103,7 +103,7 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 		add(ro.Name, ro.Manifest.File, of[ro])
 		delete(of, ro)
 	}
-	for _, f := range r.Failing() { // documents that are none
+	for _, f := range r.Failing() { // findings about documents that are not valid workloads
 		if of[f.Of()] != nil {
 			add(f.Manifest.String(), f.Manifest.File, of[f.Of()])
 			delete(of, f.Of())
@@ -112,7 +112,7 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 	return junitSuites{Name: "reckon check", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors, Suites: []junitSuite{suite}}.write(w)
 }
 
-// told has a line for each findings.
+// findingLines returns one line per finding.
 func told(found []findings.Finding) []string {
 	var out []string
 	for _, f := range found {
@@ -128,8 +128,8 @@ func told(found []findings.Finding) []string {
 	return out
 }
 
-// Annotations writes the commands by which a job of GitHub Actions marks lines
-// (https://docs.github.com/en/actions/reference/workflow-commands-for-github-actions).
+// GitHubAnnotations writes findings as GitHub Actions workflow commands, which annotate source
+// lines (https://docs.github.com/en/actions/reference/workflow-commands-for-github-actions).
 func Annotations(w io.Writer, r *findings.Report) error {
 	value := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
@@ -151,7 +151,7 @@ func Annotations(w io.Writer, r *findings.Report) error {
 	return err
 }
 
-// alerted is the message at a line.
+// alertMessage returns the message to show at an alert's line.
 func alerted(a findings.Alert) string {
 	text := told(a.Findings[:1])[0]
 	if n := len(a.Findings); n > 1 {

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// Comparison writes what differs for a terminal. Where nothing does, and every cell
-// has a partner, it writes nothing, as diff does.
+// ComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
+// paired and nothing differs.
 func Comparison(w io.Writer, c compare.Comparison, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
@@ -33,18 +33,18 @@ func Comparison(w io.Writer, c compare.Comparison, o TextOptions) error {
 	return t.err
 }
 
-// worthTelling: something differs, or might, or could not be compared.
+// isNoteworthy reports whether the cells differ, may differ, or could not be compared.
 func worthTelling(c compare.Cell) bool {
 	return c.Missing != "" || len(c.Differences) > 0 || len(unmeasured(c.Unsettled)) > 0
 }
 
-// unmeasured leaves out numbers that were measured. Of few runs all are different,
-// which is told in one sentence.
+// nonNumeric drops the differences between measurements. With few runs, all measurements differ, so
+// the report sums them up in one sentence.
 func unmeasured(ds []compare.Difference) []compare.Difference {
 	return slices.DeleteFunc(slices.Clone(ds), func(d compare.Difference) bool { return d.Shift != nil })
 }
 
-// cellWord is how a pair of cells compares.
+// cellWord returns the result label of a pair of cells.
 func cellWord(c compare.Cell) string {
 	switch {
 	case c.Missing != "":
@@ -96,7 +96,7 @@ func (t *textWriter) rows(data judge.Table) {
 	t.paintedTable(tab, indent)
 }
 
-// alone lists the cells without a partner.
+// unpaired lists the cells that exist on one side only.
 func (t *textWriter) alone(c compare.Comparison) {
 	for _, side := range []struct {
 		name  string
@@ -111,8 +111,7 @@ func (t *textWriter) alone(c compare.Comparison) {
 	}
 }
 
-// sideLines say what stood on each side: how many runs, and the versions in which the
-// sides differ.
+// sideLines describes each side: its number of runs and the versions that differ from the other.
 func sideLines(c compare.Cell) (a, b string) {
 	line := func(own, other compare.Side) string {
 		out := count(own.Runs, "run")
@@ -133,10 +132,10 @@ func sideLines(c compare.Cell) (a, b string) {
 	return line(c.A, c.B), line(c.B, c.A)
 }
 
-// against says how many runs there are: "1 run against 1".
+// runCounts formats the number of runs on both sides: "1 run against 1".
 func against(a, b int) string { return fmt.Sprintf("%s against %d", count(a, "run"), b) }
 
-// wouldDo says how many runs it would take.
+// runsNeededHint states how many runs would confirm the unsettled differences.
 func wouldDo(c compare.Comparison) string {
 	if c.Enough == 0 {
 		return ""
@@ -156,7 +155,7 @@ func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 	return out
 }
 
-// sawText is what a side did, with the prediction where it did something else.
+// sideText returns a side's observed value, with its prediction if the result did not hold.
 func sawText(s compare.Saw) string {
 	if s.Result == "" || s.Result == string(judge.Held) || s.Predicted == "" {
 		return s.Observed
@@ -167,7 +166,7 @@ func sawText(s compare.Saw) string {
 	return fmt.Sprintf("%s (%s, predicted %s)", s.Observed, s.Result, s.Predicted)
 }
 
-// howSo says what a difference rests on, and what it means.
+// evidenceText describes the evidence for a difference and its direction.
 func howSo(d compare.Difference) string {
 	var out []string
 	switch {
@@ -202,7 +201,7 @@ func shiftText(s stats.Shift, unit string) string {
 	return text
 }
 
-// variations print what is not the same in all repetitions of a side.
+// variations describes what differs between the repetitions of a side.
 func variations(c compare.Cell) []string {
 	var out []string
 	for _, v := range c.Varies {
@@ -211,7 +210,7 @@ func variations(c compare.Cell) []string {
 	return out
 }
 
-// ComparisonStory tells a comparison in one sentence.
+// ComparisonSummary summarizes a comparison in one sentence.
 func ComparisonStory(c compare.Comparison) string {
 	differing, measured := 0, 0
 	for _, cell := range c.Cells {
@@ -238,7 +237,7 @@ func ComparisonStory(c compare.Comparison) string {
 	return out
 }
 
-// ComparisonJSON writes a comparison with the exit code that the command ends with.
+// ComparisonJSON writes a comparison as JSON, with the command's exit code.
 func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
 	return encode(w, struct {
 		compare.Comparison
@@ -246,7 +245,7 @@ func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
 	}{c, exitCode})
 }
 
-// ComparisonMarkdown writes what differs for a pull request.
+// ComparisonMarkdown writes a comparison as Markdown for a pull request.
 func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonStory(c)), md(c.A), md(c.B))

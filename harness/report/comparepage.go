@@ -14,7 +14,7 @@ import (
 
 var comparePage = parsed("compare.html.tmpl")
 
-// comparedView is what the page of a comparison reads.
+// comparedView is the template data for the comparison page.
 type comparedView struct {
 	CSS             template.CSS
 	Title, Headline string
@@ -25,7 +25,7 @@ type comparedView struct {
 	Details         []judge.Table
 }
 
-// comparedCell is a pair of cells with the course of a run of each side.
+// comparedCell is a pair of cells with the timeline of one run from each side.
 type comparedCell struct {
 	Name, Word, LineA, LineB string
 	Notes, Varies            []string
@@ -33,8 +33,8 @@ type comparedCell struct {
 	ChartA, ChartB           *chart
 }
 
-// ComparisonHTML writes one page that needs nothing else: what differs of each cell,
-// and below it the timelines of a run of either side beside each other.
+// ComparisonHTML writes a self-contained page with each cell's differences and, below them, the
+// timelines of one run from each side.
 func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []Run) error {
 	v := comparedView{
 		Title: "Compared", Headline: "A against B", Story: ComparisonStory(c) + ".", A: c.A, B: c.B, Alone: aloneLines(c),
@@ -64,9 +64,9 @@ func (v comparedView) write(w io.Writer) error {
 		if err != nil {
 			return err
 		}
-		v.CSS += template.CSS(css) // ours, embedded: safe by origin
+		v.CSS += template.CSS(css) // embedded in the binary, so trusted
 	}
-	// A template that fails half-way must not leave half a page behind.
+	// Render to a buffer, so that a template error leaves no partial page.
 	var out bytes.Buffer
 	if err := comparePage().Execute(&out, v); err != nil {
 		return fmt.Errorf("rendering the comparison: %w", err)
@@ -96,7 +96,7 @@ func compareCell(c compare.Comparison, cell compare.Cell, word string, a, b []Ru
 	return out, err
 }
 
-// chartOf is the timeline of a side's first run that can be drawn.
+// chartOf returns the timeline of the side's first valid run that has series.
 func chartOf(side compare.Side, runs []Run) (*chart, error) {
 	for _, r := range runs {
 		if r.Set != nil && r.Verdict.Outcome != judge.Invalid && slices.Contains(side.RunIDs, r.Header.RunID) {
@@ -117,7 +117,7 @@ func aloneLines(c compare.Comparison) []string {
 	return out
 }
 
-// alone tells of a cell without a partner.
+// describeUnpaired describes a cell that exists on one side only.
 func alone(n compare.Name) string {
 	out := fmt.Sprintf("%s (%s)", n.Cell, n.Provider)
 	if len(n.Unlike) > 0 {

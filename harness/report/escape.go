@@ -18,7 +18,7 @@ var (
 	mention = regexp.MustCompile(`(^|[^A-Za-z0-9])(@+)`)
 )
 
-// visible escapes text from users, files or controllers, so that it cannot control a terminal,
+// sanitize escapes text from users, files or controllers, so that it cannot control a terminal,
 // break a table or form a command in a CI log.
 func visible(s string) string {
 	s = escapeControls(s)

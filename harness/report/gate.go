@@ -11,8 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge/gate"
 )
 
-// Gate writes a gate's decision for a terminal: a line for each cell, and then what
-// differs of those in which something does.
+// GateText writes a gate decision for a terminal: one line per cell, then the differences.
 func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
@@ -45,8 +44,8 @@ func Gate(w io.Writer, d gate.Decision, o TextOptions) error {
 	return t.err
 }
 
-// gateAnswers are those of each cell with the new version. What no model predicts is not as
-// predicted, whatever the claims say.
+// gateSummaries returns each cell's summary for the new version. An unpredicted change counts as
+// "not as predicted" even if all claims held.
 func gateAnswers(d gate.Decision) []Answers {
 	out := make([]Answers, len(d.Cells))
 	for i, c := range d.Cells {
@@ -61,13 +60,13 @@ func gateAnswers(d gate.Decision) []Answers {
 	return out
 }
 
-// gateTotals is the gate's last line.
+// gateTotals returns the last line of a gate report.
 func gateTotals(d gate.Decision) string {
 	first, second := totals("cell", gateAnswers(d))
 	return first + second + gateEnding(d)
 }
 
-// gateEnding says what the gate makes of the answers: what was unsafe before fails nothing.
+// gateEnding states the gate's outcome. A cell that was already unsafe does not fail the gate.
 func gateEnding(d gate.Decision) string {
 	worse := 0
 	for _, c := range d.Cells {
@@ -85,11 +84,11 @@ func gateEnding(d gate.Decision) string {
 	return ending
 }
 
-// detailRows is how many rows of a detail a terminal shows.
+// detailRows is the maximum number of rows of a detail table shown in a terminal.
 const detailRows = 25
 
-// detail is what a claim found, the first rows of it: its tables are too wide for a
-// terminal.
+// detail prints the first rows of a claim's table as paragraphs, because the table is too wide for
+// a terminal.
 func (t *textWriter) detail(cell string, of judge.Table) {
 	t.print("\n")
 	t.paragraph("", cell+": "+of.Title)
@@ -116,7 +115,7 @@ func gateTitle(d gate.Decision) string {
 	return fmt.Sprintf("%s %s → %s", d.Component, d.Old, d.New)
 }
 
-// gateStory counts the cells by class.
+// gateClassCounts counts the cells by class.
 func gateStory(d gate.Decision) string {
 	if len(d.Cells) == 0 {
 		return "no cell was compared, so nothing is told"
@@ -136,7 +135,7 @@ func gateStory(d gate.Decision) string {
 	return count(len(d.Cells), "cell") + ": " + strings.Join(parts, "; ")
 }
 
-// decided is the line of a cell: its first reason, or what differs as it should.
+// cellFinding returns a cell's one-line result: its first reason, or else its differences.
 func decided(d gate.Decision, c gate.Cell) string {
 	var out string
 	switch {
@@ -159,7 +158,7 @@ func decided(d gate.Decision, c gate.Cell) string {
 	return out
 }
 
-// GateJSON writes a decision with the exit code that the command ends with.
+// GateJSON writes a gate decision as JSON, with the command's exit code.
 func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 	return encode(w, struct {
 		gate.Decision
@@ -167,7 +166,7 @@ func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 	}{d, exitCode})
 }
 
-// GateMarkdown writes a decision for a pull request.
+// GateMarkdown writes a gate decision as Markdown for a pull request.
 func GateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", together(gateAnswers(d)), md(gateTitle(d)), md(gateStory(d)), md(gateTotals(d)))
@@ -196,8 +195,7 @@ func GateMarkdown(w io.Writer, d gate.Decision) error {
 	return err
 }
 
-// GateHTML writes one page: the decision, and each cell with the timelines of both
-// versions beside each other.
+// GateHTML writes a page with the gate decision and each cell's old and new timelines side by side.
 func GateHTML(w io.Writer, d gate.Decision, old, new []Run) error {
 	all := together(gateAnswers(d))
 	v := comparedView{

@@ -22,7 +22,7 @@ var assets embed.FS
 
 var page = parsed("report.html.tmpl")
 
-// parsed is a page's template, parsed when it is first used: most commands write no page.
+// lazyTemplate parses a page template on first use, because most commands write no HTML.
 func parsed(name string) func() *template.Template {
 	return sync.OnceValue(func() *template.Template {
 		return template.Must(template.New(name).Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", name))
@@ -35,9 +35,8 @@ func pageFuncs() template.FuncMap {
 	}
 }
 
-// HTML writes one page that needs nothing else: it opens from a disk or a mail,
-// offline, and reads without its script. Errors are those of w, and
-// programming errors: a chart that names a series that nothing defines.
+// HTML writes a run's report as a self-contained page that works offline and without JavaScript. It
+// fails if w fails or the chart uses an undefined series, which is a bug.
 func HTML(w io.Writer, r Run) error {
 	c, err := newChart(r)
 	if err != nil {
@@ -47,7 +46,7 @@ func HTML(w io.Writer, r Run) error {
 	if err != nil {
 		return err
 	}
-	// A template that fails half-way must not leave half a page behind.
+	// Render to a buffer, so that a template error leaves no partial page.
 	var b bytes.Buffer
 	if err := page().Execute(&b, v); err != nil {
 		return fmt.Errorf("rendering the report: %w", err)
@@ -56,7 +55,7 @@ func HTML(w io.Writer, r Run) error {
 	return err
 }
 
-// pageView is what the template reads.
+// pageView is the template data for a run's page.
 type pageView struct {
 	CSS template.CSS
 	JS  template.JS
@@ -81,10 +80,10 @@ type pageView struct {
 	Changed                string
 }
 
-// badge is one answer in the headline.
+// badge is one result label in the headline.
 type badge struct{ Word, Class, Glyph string }
 
-// badges show each answer for itself, by word, shape and colour.
+// badges returns one badge per label, each with its own text, symbol and colour.
 func badges(a Answers) []badge {
 	var out []badge
 	for _, word := range a.words() {
@@ -114,8 +113,8 @@ type guardView struct {
 	Bullet                      bullet
 }
 
-// bullet is the little bar that shows the worst value against its limit, in
-// percent of its width; -1 is not drawn.
+// bullet is a bullet graph of a guard's worst value against its limit. Values are percentages of
+// its width; -1 is not drawn.
 type bullet struct{ Worst, Limit, Expected float64 }
 
 type binaryView struct {
@@ -135,7 +134,7 @@ func newView(r Run, c *chart) (pageView, error) {
 		return pageView{}, err
 	}
 	out := pageView{
-		CSS: template.CSS(css), JS: template.JS(js), // ours, embedded: safe by origin
+		CSS: template.CSS(css), JS: template.JS(js), // embedded in the binary, so trusted
 		Title: AnswersOf(v).String() + " " + v.Cell, Answers: badges(AnswersOf(v)),
 		Story: story(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
 		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.LastedSec),
@@ -146,7 +145,7 @@ func newView(r Run, c *chart) (pageView, error) {
 	if !r.Header.Base.IsZero() {
 		out.Started = r.Header.Base.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
-	if v.Outcome == judge.Fail || len(v.Reasons) > 1 { // the story tells a single other reason in full
+	if v.Outcome == judge.Fail || len(v.Reasons) > 1 { // otherwise the summary sentence already gives the only reason
 		out.Reasons = v.Reasons
 	}
 	out.results(r)
@@ -196,7 +195,7 @@ func (p *pageView) results(r Run) {
 	}
 }
 
-// unbroken says whether a cell is a short number, which must not be cut in two.
+// isShortNumber reports whether a table cell is a short number, which must not wrap.
 func unbroken(cell string) bool {
 	return len(cell) > 0 && len(cell) <= 30 && (cell[0] == '-' || '0' <= cell[0] && cell[0] <= '9')
 }
@@ -204,13 +203,13 @@ func unbroken(cell string) bool {
 // breakable matches where long paths and resource names may break.
 var breakable = regexp.MustCompile(`(/|[a-z]\.)([a-zA-Z])`)
 
-// soft lets long paths and resource names break after slashes and dots.
+// withSoftBreaks escapes s and allows line breaks after slashes and dots.
 func soft(s string) template.HTML {
 	escaped := template.HTMLEscapeString(visible(s))
 	return template.HTML(breakable.ReplaceAllString(escaped, "$1<wbr>$2"))
 }
 
-// glyph repeats a status by shape for those who scan.
+// glyph returns a symbol for a status, for quick scanning.
 func glyph(s judge.Status) string {
 	switch s {
 	case judge.Held:
@@ -221,8 +220,8 @@ func glyph(s judge.Status) string {
 	return "?"
 }
 
-// instant gives a time on both clocks: that of the chart, and that of the
-// recording, which the judge's sentences use.
+// instant formats a time relative to both the chart and the recording. The judge's messages use the
+// latter.
 func instant(sec *float64, r Run) string {
 	if sec == nil {
 		return ""
@@ -269,7 +268,7 @@ func pairs(m map[string]string) []pair {
 	return out
 }
 
-// params shows the parameters one by one when they are an object.
+// params returns one pair per parameter if raw is a JSON object.
 func params(raw json.RawMessage) []pair {
 	var m map[string]json.RawMessage
 	if json.Unmarshal(raw, &m) != nil {
@@ -283,7 +282,7 @@ func params(raw json.RawMessage) []pair {
 		var text string
 		if json.Unmarshal(m[k], &text) != nil {
 			var b bytes.Buffer
-			_ = json.Compact(&b, m[k]) // it was parsed above, so it is JSON
+			_ = json.Compact(&b, m[k]) // cannot fail: it was parsed above
 			text = b.String()
 		}
 		out = append(out, pair{k, text})
@@ -291,7 +290,7 @@ func params(raw json.RawMessage) []pair {
 	return out
 }
 
-// runPairs identify the run.
+// runPairs returns the fields that identify the run.
 func runPairs(r Run) []pair {
 	v := r.Verdict
 	out := []pair{{"run", v.RunID}, {"drill", v.Drill}, {"cell", v.Cell}, {"repetition", fmt.Sprint(v.Repetition)}}
@@ -302,7 +301,7 @@ func runPairs(r Run) []pair {
 	return out
 }
 
-// gateWord names the default: what is not reported only fails the run.
+// gateWord returns a gate setting, or its default "fail".
 func gateWord(s string) string {
 	if s == "" {
 		return "fail"

@@ -8,14 +8,13 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// RunsFormat names the schema of the JSON over several runs.
+// RunsFormat names the JSON schema for the results of several runs.
 const RunsFormat = "reckon/runs/v1"
 
 // JSON writes verdict.json: indented, and byte-identical for equal input.
 func JSON(w io.Writer, v judge.Verdict) error { return encode(w, whole(v)) }
 
-// JSONRuns writes all runs of a command with their joint outcome and the exit
-// code the command ends with.
+// JSONRuns writes all runs of a command as JSON, with their overall outcome and the exit code.
 func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 	out := struct {
 		Format   string          `json:"format"`
@@ -29,10 +28,10 @@ func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 	return encode(w, out)
 }
 
-// Aborted is the joint outcome of runs of which some were ended from outside.
+// Aborted is the overall outcome if some runs were interrupted.
 const Aborted judge.Outcome = "aborted"
 
-// exitAborted is the documented exit code of runs that were ended from outside.
+// exitAborted is the documented exit code for interrupted runs.
 const exitAborted = 5
 
 func joint(vs []judge.Verdict, exitCode int) judge.Outcome {
@@ -42,9 +41,8 @@ func joint(vs []judge.Verdict, exitCode int) judge.Outcome {
 	return Outcome(vs)
 }
 
-// Outcome is the joint outcome of several runs: what failed outranks what was
-// invalid, and that what could not be told. No run at all is inconclusive,
-// never green.
+// WorstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
+// pass. It returns inconclusive if there are no runs.
 func Outcome(vs []judge.Verdict) judge.Outcome {
 	rank := map[judge.Outcome]int{judge.Pass: 0, judge.Undecided: 1, judge.Invalid: 2, judge.Fail: 3}
 	if len(vs) == 0 {
@@ -59,7 +57,7 @@ func Outcome(vs []judge.Verdict) judge.Outcome {
 	return worst
 }
 
-// whole makes empty lists of missing ones, so that a reader never meets null.
+// withEmptySlices replaces nil slices with empty ones, so that the JSON has no null lists.
 func whole(v judge.Verdict) judge.Verdict {
 	if v.Claims == nil {
 		v.Claims = []judge.ClaimResult{}

@@ -9,10 +9,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// JUnit writes one testsuite per cell and one testcase per claim and guard.
-// CI systems take "skipped" for green, so what could not be told and what is
-// invalid are errors. Each run has one more testcase, "run", that is an error
-// when the run as a whole proves nothing: a suite without cases would be green.
+// JUnit writes one testsuite per cell and one testcase per claim and guard. Inconclusive and
+// invalid results are errors, because CI systems treat skipped tests as passed. Each run also has a
+// testcase "run", which is an error if the run proves nothing; an empty suite would pass.
 func JUnit(w io.Writer, vs []judge.Verdict) error {
 	all := junitSuites{Name: "reckon"}
 	place := map[[2]string]int{}
@@ -83,7 +82,7 @@ type junitCase struct {
 	SystemOut *junitText    `xml:"system-out"`
 }
 
-// junitText is CDATA, so that its lines stay lines for those who read the file.
+// junitText is written as CDATA to preserve line breaks.
 type junitText struct {
 	Text string `xml:",cdata"`
 }
@@ -98,7 +97,7 @@ func (s *junitSuite) add(v judge.Verdict) {
 	s.seconds += v.LastedSec
 	s.properties(v)
 	run := runCase(v)
-	run.Time = seconds(v.LastedSec) // some add up the cases for the time of a suite
+	run.Time = seconds(v.LastedSec) // some tools compute a suite's time from its cases
 	s.put(v, "run", run)
 	for _, c := range v.Claims {
 		s.put(v, "claim "+c.ID, claimCase(v, c))
@@ -110,10 +109,9 @@ func (s *junitSuite) add(v judge.Verdict) {
 
 func seconds(s float64) string { return fmt.Sprintf("%.3f", s) }
 
-// put names the case; repetitions of a cell share a suite, so they are told
-// apart by name. The class holds the suite's name, which GitLab and Jenkins do not
-// show: GitLab shows the class for it. Jenkins splits the class at its last dot, into a
-// package, here the cell, and a class in it, here the scenario.
+// put adds a test case. Repetitions of a cell share a suite, so the name includes the repetition.
+// The class includes the suite's name, which GitLab and Jenkins do not show otherwise. Jenkins
+// splits the class at its last dot into a package (the cell) and a class (the scenario).
 func (s *junitSuite) put(v judge.Verdict, name string, c junitCase) {
 	c.Name, c.Class = fmt.Sprintf("%s (repetition %d)", name, v.Repetition), s.Name+"."+v.Scenario
 	s.Tests++
@@ -126,7 +124,7 @@ func (s *junitSuite) put(v judge.Verdict, name string, c junitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// properties of all repetitions, each said once.
+// properties adds a run's properties to the suite, without duplicates.
 func (s *junitSuite) properties(v judge.Verdict) {
 	put := func(name, value string) {
 		p := junitProperty{name, value}
@@ -161,7 +159,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	}
 }
 
-// runCase is an error when no other case would say that nothing was proven.
+// runCase returns the "run" test case. It is an error if the run is invalid or has no claims.
 func runCase(v judge.Verdict) junitCase {
 	if v.Outcome == judge.Invalid || v.Outcome == judge.Undecided && len(v.Claims) == 0 {
 		return junitCase{Error: &junitMessage{story(v), string(v.Outcome), lines(v.Reasons...)}}
@@ -169,7 +167,7 @@ func runCase(v judge.Verdict) junitCase {
 	return junitCase{SystemOut: &junitText{lines(append([]string{AnswersOf(v).String() + ": " + story(v)}, measured(v)...)...)}}
 }
 
-// measured has a line for each period that was measured.
+// measureLines returns the traffic statistics as lines of text.
 func measured(v judge.Verdict) []string {
 	var out []string
 	for _, t := range measureTables(v) {
@@ -181,7 +179,7 @@ func measured(v judge.Verdict) []string {
 	return out
 }
 
-// namedCells is a row of a table as one line: "due 1,200; answered 1,188".
+// namedCells formats a table row as one line: "due 1,200; answered 1,188".
 func namedCells(head, row []string) string {
 	parts := make([]string, len(row))
 	for i, cell := range row {
@@ -190,7 +188,7 @@ func namedCells(head, row []string) string {
 	return strings.Join(parts, "; ")
 }
 
-// disagreed has a line for each time in which weights and answers did not agree.
+// disagreementLines returns one line per disagreement that the claim found.
 func disagreed(v judge.Verdict, claim string) []string {
 	var out []string
 	for _, d := range v.Disagreements {
@@ -223,8 +221,8 @@ func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
 	return result(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
 }
 
-// result maps a finding to what CI shows. An invalid run outranks it all:
-// neither green nor red of its cases means anything.
+// result converts a claim's or guard's status to a test case. In an invalid run every case is an
+// error, because its results mean nothing.
 func result(v judge.Verdict, s judge.Status, gate, label, summary, why, text string) junitCase {
 	switch {
 	case v.Outcome == judge.Invalid:
@@ -251,8 +249,8 @@ func at(sec *float64) string {
 	return secs(*sec) + " of the recording"
 }
 
-// lines joins what is not empty. CDATA cannot escape, so what XML does not
-// allow is made visible here.
+// lines joins the non-empty parts. CDATA has no escaping, so it also replaces characters that XML
+// forbids.
 func lines(parts ...string) string {
 	var out []string
 	for _, p := range parts {

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// lane is a titled group of rows under the panels: script steps, controller
-// events, what the recorder missed.
+// lane is a titled group of rows below the panels, such as script steps, controller events or
+// recording gaps.
 type lane struct {
 	Title string
 	Rows  []laneRow
@@ -19,10 +19,10 @@ type laneRow struct {
 	Bars  []bar
 	Ticks []mark
 	Label string
-	// Over puts the label above the row, because no free stretch can hold it.
+	// Over puts the label above the row, because no free span is wide enough.
 	Over bool
-	// Left and Width are the free stretch that holds the label; Right aligns it
-	// to the end of it, next to what it names.
+	// Left and Width give the free span that holds the label. Right aligns the label to the end of
+	// that span, next to the item it names.
 	Left, Width float64
 	Right       bool
 }
@@ -31,7 +31,7 @@ type laneRow struct {
 type bar struct {
 	Left, Width float64
 	Title       string
-	// Shade is how dark it is, from 0 to 1; 0: as its class says.
+	// Shade is the opacity from 0 to 1. Zero uses the default of the CSS class.
 	Shade float64
 }
 
@@ -41,18 +41,18 @@ type mark struct {
 	Title string
 }
 
-// stretch is a free interval of a row that may hold its label.
+// freeSpan is an empty part of a row that may hold its label.
 type stretch struct {
 	left, right float64
-	// alignRight: the label names what follows the stretch.
+	// alignRight is set if the label belongs to the item after the span.
 	alignRight bool
 }
 
-// pixelsWide is the plot width that labels are placed for. On narrower screens
-// they are clipped with an ellipsis, on small ones they stand above the row.
+// pixelsWide is the plot width assumed for label layout. Narrower screens clip labels with an
+// ellipsis, and small screens show them above the row.
 const pixelsWide, pixelsPerRune = 860.0, 6.6
 
-// place puts the label into the first stretch that holds it, else above.
+// positionLabel puts the label in the first span that is wide enough, or else above the row.
 func (r *laneRow) place(stretches ...stretch) {
 	need := 100 * (float64(utf8.RuneCountInString(r.Label))*pixelsPerRune + 14) / pixelsWide
 	for _, s := range stretches {
@@ -72,8 +72,8 @@ func barRow(class, label string, b bar) laneRow {
 	return r
 }
 
-// tickRow makes a row of instants: its label goes after the last, before the
-// first, or into the widest stretch between two.
+// tickRow makes a row of instants. Its label goes after the last tick, before the first, or in the
+// widest space between two.
 func tickRow(class, label string, ticks []mark) laneRow {
 	r := laneRow{Class: class, Label: label, Ticks: ticks}
 	first, last := ticks[0].At, ticks[len(ticks)-1].At
@@ -87,14 +87,13 @@ func tickRow(class, label string, ticks []mark) laneRow {
 	return r
 }
 
-// maxEventRows bounds the rows of the event lane; the list under the chart has all.
+// maxEventRows limits the rows of the event lane. The list below the chart shows all events.
 const maxEventRows = 12
 
 var digits = regexp.MustCompile(`[0-9]+`)
 
-// eventRows gives each kind of event one row. Texts that differ in numbers
-// only are one kind ("scaled to 3", "scaled to 4"): their ticks say more side
-// by side than twenty rows would.
+// eventRows returns one row per kind of event. Texts that differ only in numbers ("scaled to 3",
+// "scaled to 4") are one kind, which is easier to read than a row for each.
 func eventRows(events []event) []laneRow {
 	kinds := map[string][]event{}
 	var order []string

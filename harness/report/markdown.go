@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Markdown writes the runs for a pull request, a job summary or a
-// committed baseline: tables that diff line by line.
+// Markdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
+// diff well line by line.
 func Markdown(w io.Writer, rs []Run) error {
 	var b strings.Builder
 	if vs := verdictsOf(rs); len(vs) > 1 {
@@ -23,7 +23,7 @@ func Markdown(w io.Writer, rs []Run) error {
 		if i > 0 || len(rs) > 1 {
 			b.WriteString("\n")
 		}
-		if len(rs) > Few { // each asks the model some dozens of times
+		if len(rs) > Few { // each call runs the model dozens of times
 			r.Turns = nil
 		}
 		markdownRun(&b, r)
@@ -43,7 +43,7 @@ func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
 	}
 }
 
-// markdownAnswer sets off what is not as it should be.
+// markdownLabel formats a summary label, in bold unless it is good.
 func markdownAnswer(word string) string {
 	switch word {
 	case "":
@@ -114,8 +114,7 @@ func markdownGuards(b *strings.Builder, r Run) {
 	}
 }
 
-// markdownTraffic tells where weights and answers did not agree, what was measured,
-// and what claims on shares consist of.
+// markdownTraffic writes the weight disagreements, traffic statistics and claim detail tables.
 func markdownTraffic(b *strings.Builder, v judge.Verdict) {
 	if len(v.Disagreements) > 0 {
 		t := threeWay(v)
@@ -150,7 +149,7 @@ func markdownTable(b *strings.Builder, t judge.Table) {
 	}
 }
 
-// strong sets off what did not hold.
+// strong makes text bold unless the status is held.
 func strong(s judge.Status, text string) string {
 	if s == judge.Held {
 		return text
@@ -158,7 +157,7 @@ func strong(s judge.Status, text string) string {
 	return "**" + text + "**"
 }
 
-// markdownEvidence tells where a broken or unclear result was seen.
+// markdownEvidence lists the reason, time and objects of each broken or inconclusive result.
 func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 	var out []string
 	put := func(id string, s judge.Status, why string, sec *float64, objects []string) {
@@ -221,8 +220,7 @@ func markdownRow(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
-// md escapes what Markdown or HTML would take for mark-up; a pipe would end
-// the table cell.
+// md escapes Markdown and HTML markup, including the pipe that would end a table cell.
 func md(s string) string {
 	var b strings.Builder
 	for _, r := range visible(s) {
@@ -243,10 +241,10 @@ func md(s string) string {
 	return escapeMentions(b.String())
 }
 
-// digest of one binary of a component.
+// digest is the digest of one binary of a component.
 type digest struct{ Binary, Digest string }
 
-// digests sorts a component's digests by binary.
+// digests returns a component's digests, sorted by binary.
 func digests(c recording.Component) []digest {
 	var out []digest
 	for _, name := range slices.Sorted(maps.Keys(c.Digests)) {
@@ -255,7 +253,7 @@ func digests(c recording.Component) []digest {
 	return out
 }
 
-// digestsOrNone gives a component without a digest a row all the same.
+// digestsOrNone is like digests, but returns a placeholder row if there are none.
 func digestsOrNone(c recording.Component) []digest {
 	if out := digests(c); len(out) > 0 {
 		return out

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// markdownObserved writes one table for each scenario with several runs: a row
-// a run, a column a claim, so that versions can be compared at a glance.
+// markdownObserved writes one table for each scenario with several runs. It has a row per run and a
+// column per claim, so that versions are easy to compare.
 func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
 	var scenarios []string
 	byScenario := map[string][]judge.Verdict{}
@@ -43,7 +43,7 @@ func observedTable(b *strings.Builder, vs []judge.Verdict) {
 	}
 }
 
-// columns are the ids of all claims, then of all guards, in order of appearance.
+// columns returns the IDs of all claims and then of all guards, in order of appearance.
 func columns(vs []judge.Verdict) []string {
 	var claims, guards []string
 	for _, v := range vs {
@@ -61,7 +61,8 @@ func columns(vs []judge.Verdict) []string {
 	return append(claims, guards...)
 }
 
-// observed is what a run saw of a claim or guard, with a word when it did not hold.
+// observed returns a run's observed value for a claim or guard, with the status of a claim that did
+// not hold.
 func observed(v judge.Verdict, id string) string {
 	for _, c := range v.Claims {
 		switch {

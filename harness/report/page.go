@@ -8,14 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-// Visible escapes control characters and CI commands in one line of untrusted text.
+// Sanitize escapes control characters and CI commands in one line of untrusted text.
 func Visible(s string) string { return visible(s) }
 
-// Page writes what is no verdict (lists, plans, answer keys): text and tables that are no
-// wider than the terminal, where there is one.
+// Printer writes paragraphs and tables wrapped to the terminal's width. Commands use it for output
+// other than verdicts, such as lists, plans and predictions.
 type Page struct{ t textWriter }
 
-// NewPage writes to w. A width of 0 means that each line stays whole.
+// NewPrinter returns a Printer that writes to w. A width of 0 disables wrapping.
 func NewPage(w io.Writer, width int) *Page {
 	if width <= 0 {
 		width = math.MaxInt32
@@ -23,7 +23,7 @@ func NewPage(w io.Writer, width int) *Page {
 	return &Page{textWriter{w: w, o: TextOptions{Width: width}}}
 }
 
-// Text writes a paragraph. Its lines after the first hang under the text, behind lead.
+// Text writes lead and then a paragraph with a hanging indent.
 func (p *Page) Text(lead, text string) {
 	if text = visible(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
 		p.t.print("%s%s\n", lead, text)
@@ -39,7 +39,7 @@ func (p *Page) List(rows ...[]string) {
 	}
 }
 
-// Table writes rows below the heads of their columns.
+// Table writes rows below column headings.
 func (p *Page) Table(heads []string, rows ...[]string) {
 	tab := &table{}
 	for _, head := range heads {
@@ -48,7 +48,7 @@ func (p *Page) Table(heads []string, rows ...[]string) {
 	for _, row := range rows {
 		tab.add(slices.Clone(row)...)
 	}
-	// Sentences are broken first, then long words, and names only where nothing else helps.
+	// Wrap sentences first, then long words, and names only as a last resort.
 	for _, longest := range []int{math.MaxInt, 24, 0} {
 		if _, fits := tab.widths(tab.columns, p.t.o.Width); fits {
 			break
@@ -64,5 +64,5 @@ func (p *Page) Table(heads []string, rows ...[]string) {
 	}
 }
 
-// Err is the first error of writing.
+// Err returns the first write error.
 func (p *Page) Err() error { return p.t.err }

@@ -15,7 +15,7 @@ import (
 // panel is one plot of the chart.
 type panel struct {
 	Title, Unit string
-	// None is said in place of the plot.
+	// None is the text shown instead of an empty plot.
 	None        string
 	Height      int
 	HatchTop    string
@@ -31,25 +31,24 @@ type panel struct {
 
 // plotLine is one step line with the predicted sequence behind it.
 type plotLine struct {
-	// ID is the line's place in hover.Lines.
+	// ID is the line's index in hover.Lines.
 	ID int
-	// Color follows the label through all panels; Dash tells lines of one
-	// panel apart for those who cannot tell the colours.
+	// Color is the same for a label in all panels. Dash distinguishes the lines of one panel for
+	// colour-blind readers.
 	Color, Dash int
 	Label       string
-	// Path is what was observed, Ghost what was predicted and happened,
-	// Departed what was observed and not predicted.
+	// Path draws the observed values, Ghost those that were predicted, and Departed those that were
+	// not.
 	Path, Ghost, Departed string
-	// Band is the area in which the true value of a measured one is, Area that
-	// between a rare one and zero.
+	// Band draws the confidence interval, and Area fills a judge.SparseArea line down to zero.
 	Band, Area string
-	// Predicted is the sequence in words, Result how it went.
+	// Predicted is the predicted sequence as text, and Result describes how well it matched.
 	Predicted, Result string
 	Follows           bool
 	Empty             bool
 }
 
-// limit is a guard's limit; Above is the area between it and the line.
+// limit is a guard's limit line. Above shades the area in which the series exceeds it.
 type limit struct {
 	Label string
 	Y     string
@@ -83,27 +82,28 @@ const (
 	panelTop    = 28.0
 	panelBottom = 146.0
 	hatchTop    = 16.0
-	// longestLabel bounds the name of a line at its end, in runes.
+	// longestLabel is the maximum length of a line's end label, in runes.
 	longestLabel = 26
-	// labelGap keeps two labels at line ends from overlapping.
+	// labelGap is the minimum vertical distance between end labels, in pixels.
 	labelGap = 14.0
 )
 
-// track is a line being drawn: its points in the window, times made monotonic.
+// track holds the points of one line inside the window, with monotonic times.
 type track struct {
 	line   judge.Line
 	series *series.Series
 	points []series.Point
-	// low and high are the ends of the interval of a measured value.
+	// low and high are the bounds of the confidence interval.
 	low, high []series.Point
 }
 
-// absent says whether a rare line has nothing to show.
+// absent reports whether a judge.SparseArea line is always zero.
 func (t track) absent() bool {
 	return t.line.Kind == judge.Rare && !slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Num > 0 })
 }
 
-// say prints a value: what is counted of some hundred requests has three digits.
+// format formats a value. Traffic values get three digits, because they come from only a few
+// hundred requests.
 func (t track) say(v series.Value) string {
 	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTraffic) {
 		return brief(v.Num)
@@ -144,10 +144,10 @@ func (b *chartBuilder) panel(_ int, p judge.Panel) error {
 		tracks = append(tracks, t)
 	}
 	if len(out.Strips) == 1 && len(tracks) == 0 {
-		out.Strips[0].Label = "" // the panel's title says it
+		out.Strips[0].Label = "" // the panel's title already names it
 	}
 	if slices.Contains(strings.Fields(out.Title), out.Unit) {
-		out.Unit = "" // the title says it
+		out.Unit = "" // the title already includes it
 	}
 	if len(tracks) == 0 && len(out.Strips) == 0 {
 		out.None = p.None
@@ -157,7 +157,7 @@ func (b *chartBuilder) panel(_ int, p judge.Panel) error {
 	return nil
 }
 
-// lines are those of the panel and one for each series that it draws by name.
+// lines returns the panel's lines and one for each series that matches its SeriesPrefix.
 func (b *chartBuilder) lines(p judge.Panel) []judge.Line {
 	out := slices.Clone(p.Lines)
 	if p.Each == "" {
@@ -191,8 +191,8 @@ func (b *chartBuilder) track(l judge.Line) (track, error) {
 	return t, nil
 }
 
-// points of a series inside the window. They come in store order; the watch
-// that delivered them may have lagged, so times are made monotonic.
+// points returns the points of a series in the window. They are in resourceVersion order, but a
+// watch may lag, so their times are made monotonic.
 func (b *chartBuilder) points(s *series.Series) []series.Point {
 	points := slices.Clone(s.Changes(b.x.in))
 	for i := 1; i < len(points); i++ {
@@ -221,8 +221,8 @@ func (b *chartBuilder) plot(out *panel, tracks []track) {
 	}
 }
 
-// scale covers every value, observed, predicted and limiting, and zero: a
-// plot of counts that does not start at zero exaggerates.
+// scale covers all observed and predicted values, nearby limits and zero. A plot of counts that
+// does not start at zero exaggerates changes.
 func (b *chartBuilder) scale(tracks []track) valueScale {
 	s := valueScale{top: panelTop, bottom: panelBottom}
 	for _, t := range tracks {
@@ -235,7 +235,7 @@ func (b *chartBuilder) scale(tracks []track) valueScale {
 	}
 	for _, t := range tracks {
 		for _, g := range b.guardsOf(t) {
-			if g.Limit <= 2*s.hi { // a far limit would squash the line
+			if g.Limit <= 2*s.hi { // a distant limit would flatten the line
 				s.hi = max(s.hi, g.Limit)
 			}
 		}
@@ -299,7 +299,7 @@ func (b *chartBuilder) hoverTrack(t track) hoverTrack {
 	return h
 }
 
-// ends are the ends of the interval at a time.
+// ends returns the bounds of the confidence interval at a time.
 func (t track) ends(at time.Duration) (low, high series.Value, ok bool) {
 	value := func(points []series.Point) (series.Value, bool) {
 		after, _ := slices.BinarySearchFunc(points, at+1, func(p series.Point, t time.Duration) int { return cmp.Compare(p.T, t) })
@@ -313,7 +313,7 @@ func (t track) ends(at time.Duration) (low, high series.Value, ok bool) {
 	return low, high, ok && known
 }
 
-// end is until when the i-th point holds.
+// end returns the time until which point i applies.
 func (b *chartBuilder) end(points []series.Point, i int) time.Duration {
 	if i+1 < len(points) {
 		return points[i+1].T
@@ -321,7 +321,7 @@ func (b *chartBuilder) end(points []series.Point, i int) time.Duration {
 	return b.x.in.To
 }
 
-// steplike draws a value until it changes: horizontal, then vertical.
+// stepPath returns the SVG path of a step line.
 func (b *chartBuilder) steplike(points []series.Point, y valueScale) string {
 	var d strings.Builder
 	for i, p := range points {
@@ -335,8 +335,7 @@ func (b *chartBuilder) steplike(points []series.Point, y valueScale) string {
 	return d.String()
 }
 
-// between is the area between two step lines: along the upper one, and back along
-// the lower.
+// between returns the SVG path of the area between two step lines.
 func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
 	var d strings.Builder
 	d.WriteString(b.steplike(high, y))
@@ -346,7 +345,7 @@ func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
 	return d.String() + "Z"
 }
 
-// rare draws what is above zero: the area and its outline.
+// sparseArea returns the SVG path of the areas in which the values are above zero.
 func (b *chartBuilder) rare(points []series.Point, y valueScale) string {
 	var d strings.Builder
 	up := false
@@ -368,9 +367,8 @@ func (b *chartBuilder) rare(points []series.Point, y valueScale) string {
 	return d.String()
 }
 
-// ghost draws the predicted sequence behind the line: a pale band wherever the
-// line is where it was predicted to be, joined where the order was kept. What
-// departs is drawn over and named.
+// drawPrediction draws a pale band behind the line wherever it matches the prediction, joined where
+// the order also matches. It highlights and labels deviations.
 func (b *chartBuilder) ghost(out *panel, l *plotLine, t track, y valueScale) {
 	a := align(t.values(), t.line.Predicted)
 	var ghost, departed strings.Builder
@@ -390,8 +388,8 @@ func (b *chartBuilder) ghost(out *panel, l *plotLine, t track, y valueScale) {
 	l.Follows, l.Result = b.judgeOrder(out, t, a, y)
 }
 
-// judgeOrder says in words how the prediction went. What an early end or a gap
-// kept from being seen is no departure.
+// judgeOrder describes how well the line followed the prediction. Values missing because the run
+// ended early are not deviations.
 func (b *chartBuilder) judgeOrder(out *panel, t track, a alignment, y valueScale) (follows bool, words string) {
 	lost := slices.ContainsFunc(b.set.GapsOf(t.series.Resources, b.x.in), func(g series.Gap) bool { return !g.Lossless })
 	switch {
@@ -405,10 +403,10 @@ func (b *chartBuilder) judgeOrder(out *panel, t track, a alignment, y valueScale
 	return false, b.departures(out, t, a, y)
 }
 
-// maxNotes bounds the departures that are named in the plot of one line.
+// maxNotes is the maximum number of deviations labelled per line.
 const maxNotes = 3
 
-// departures names the first ones at their place and counts them all.
+// departures labels the first deviations in the plot and returns a count of all of them.
 func (b *chartBuilder) departures(out *panel, t track, a alignment, y valueScale) string {
 	extra, notes := 0, 0
 	for i, p := range t.points {
@@ -446,8 +444,8 @@ func departureWords(extra, missing int) string {
 	return strings.Join(parts, ", ")
 }
 
-// note puts a text beside a point, on the side that has room, above the line
-// if the panel leaves room for it, and clear of the notes before it.
+// note places a text next to a point, on the side that has room, preferably above the line, and
+// clear of earlier notes.
 func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class string) {
 	x := b.x.percent(t)
 	left := x > 62
@@ -480,7 +478,7 @@ func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
 	}
 }
 
-// above is the area in which the line passes the limit.
+// above returns the SVG path of the areas in which the line exceeds the limit.
 func (b *chartBuilder) above(points []series.Point, lim float64, y valueScale) string {
 	var d strings.Builder
 	for i, p := range points {
@@ -510,7 +508,7 @@ func (b *chartBuilder) worst(out *panel, g judge.Guard, y valueScale) {
 	}
 }
 
-// gaps hatches where the watch behind a line was not served.
+// gaps hatches the periods in which the line's watch was interrupted.
 func (b *chartBuilder) gaps(out *panel, t track) {
 	for _, g := range b.set.GapsOf(t.series.Resources, b.x.in) {
 		hatch := b.x.bar(g.From, g.To, g.Source()+" cut: "+gapMeaning(g))
@@ -529,8 +527,8 @@ func (b *chartBuilder) strip(t track) laneRow {
 	return r
 }
 
-// spread moves labels apart that would overlap, keeping their order: down
-// first, then up again from the bottom of the panel.
+// separateLabels moves overlapping labels apart and keeps their order. It pushes them down first,
+// then back up from the bottom of the panel.
 func spread(labels []endLabel) {
 	slices.SortStableFunc(labels, func(a, b endLabel) int {
 		switch {

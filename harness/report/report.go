@@ -1,7 +1,6 @@
-// Package report renders verdicts: for the terminal, as JSON, JUnit, Markdown
-// and as one HTML page with a timeline. It is pure: it writes to an io.Writer
-// and knows no clock, no network and no cluster, so the same recording gives
-// the same bytes today and in years.
+// Package report renders verdicts, comparisons, gate decisions and check findings as terminal text,
+// JSON, JUnit, SARIF, Markdown and HTML. It only writes to an io.Writer and uses no clock, network
+// or cluster, so the same input always gives the same bytes.
 package report
 
 import (
@@ -15,24 +14,22 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Run is everything about one run that the HTML report shows. Text and
-// Markdown need its verdict and what was changed, JSON and JUnit its verdict
-// only. A nil Set gives a page without a timeline.
+// RunData holds everything that a report shows about one run. Text and Markdown need only Verdict
+// and Changed. If Set is nil, the HTML page has no timeline.
 type Run struct {
 	Header  recording.Header
 	Verdict judge.Verdict
-	// Changed are the parameters that are not at their defaults, NAME=VALUE.
+	// Changed lists the parameters that differ from their defaults, as NAME=VALUE.
 	Changed    []string
 	Prediction judge.Prediction
 	Set        *series.Set
-	// Course is CourseOf the run, for those whose series are not kept.
+	// Course caches the result of Sparkline, so that the caller can release Set.
 	Course string
-	// Turns asks the model on which parameters it hangs whether guards are safe. Nil: there
-	// is nothing to ask.
+	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
 	Turns func() []judge.Turn
 }
 
-// meanings say of each guard what its result means, and what would turn it.
+// meanings returns, by guard ID, sentences that explain the result and what would flip it.
 func (r Run) meanings() map[string][]string {
 	out := map[string][]string{}
 	for _, g := range r.Verdict.Guards {
@@ -60,7 +57,7 @@ func optional(v *float64) string {
 	return number(*v)
 }
 
-// secs prints seconds; judge rounds them to milliseconds already.
+// secs formats seconds, which the judge has already rounded to milliseconds.
 func secs(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
 
 // count prints "1 claim" or "7 claims".
@@ -80,8 +77,8 @@ func grouped(n int64) string {
 	return s
 }
 
-// versions lists the components as "argo-rollouts v1.8.2", a directory with
-// the release that it is said to be based on.
+// versions lists the components as "argo-rollouts v1.8.2". A build from a directory also shows the
+// release that it is based on.
 func versions(v judge.Verdict) []string {
 	out := make([]string, len(v.Components))
 	for i, c := range v.Components {
@@ -93,8 +90,8 @@ func versions(v judge.Verdict) []string {
 	return out
 }
 
-// edits lists the changes that were made to sources before building: who reads
-// a verdict must know that it is not about the released bytes.
+// edits lists the source changes made before building, so that the reader knows that the verdict is
+// not about the released binary.
 func edits(v judge.Verdict) []string {
 	var out []string
 	for _, c := range v.Components {
@@ -105,7 +102,7 @@ func edits(v judge.Verdict) []string {
 	return out
 }
 
-// fidelity is the line every report must print: what ran for real.
+// fidelity describes which parts of the cluster were real. Every report must print it.
 func fidelity(v judge.Verdict) string {
 	switch {
 	case v.Cluster.Fidelity == "":
@@ -116,7 +113,7 @@ func fidelity(v judge.Verdict) string {
 	return v.Cluster.Provider + ": " + v.Cluster.Fidelity
 }
 
-// fidelities are those of all runs, each once.
+// fidelities returns the distinct fidelity lines of the runs.
 func fidelities(rs []Run) []string {
 	var out []string
 	for _, r := range rs {
@@ -127,13 +124,13 @@ func fidelities(rs []Run) []string {
 	return out
 }
 
-// runName tells the repetitions of a cell apart.
+// runName returns the cell's name with the repetition number.
 func runName(v judge.Verdict) string {
 	return fmt.Sprintf("%s, repetition %d", v.Cell, v.Repetition)
 }
 
-// seenIn names what decided, each version once. Of a resource without objects
-// there is no version to name.
+// formatObjectRefs lists object versions without duplicates. A resource that had no objects yet is
+// described as such.
 func seenIn(refs ...string) string {
 	var out []string
 	for ref := range strings.SplitSeq(strings.Join(refs, ", "), ", ") {
@@ -147,7 +144,6 @@ func seenIn(refs ...string) string {
 	return strings.Join(out, ", ")
 }
 
-// verdictsOf are the verdicts of the runs.
 func verdictsOf(rs []Run) []judge.Verdict {
 	out := make([]judge.Verdict, len(rs))
 	for i, r := range rs {

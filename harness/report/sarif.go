@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 )
 
-// SARIF, as far as code scanning reads it
+// The subset of SARIF that GitHub code scanning reads
 // (https://docs.oasis-open.org/sarif/sarif/v2.1.0/sarif-v2.1.0.html,
 // https://docs.github.com/en/code-security/reference/code-scanning/sarif-files/sarif-support).
 type (
@@ -68,7 +68,7 @@ type (
 	}
 )
 
-// SARIF writes a result for each line that decides, with the situations as rules.
+// SARIF writes the findings of a check as SARIF, with one result per rule and offending line.
 func SARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}

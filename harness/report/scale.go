@@ -8,11 +8,11 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// timeScale maps receipt times to percent of the chart's width. Percent, not
-// pixels: the page is as wide as its reader's screen.
+// timeScale maps receipt times to percentages of the chart's width, so that the chart fits any
+// screen.
 type timeScale struct{ in series.Interval }
 
-// percent of the width; times outside the window lie on its edges.
+// percent returns the x position of t. Times outside the window are clamped to its edges.
 func (s timeScale) percent(t time.Duration) float64 {
 	span := s.in.To - s.in.From
 	if span <= 0 {
@@ -21,7 +21,7 @@ func (s timeScale) percent(t time.Duration) float64 {
 	return round3(min(100, max(0, 100*float64(t-s.in.From)/float64(span))))
 }
 
-// bar is the span between two instants.
+// bar returns the bar between two times.
 func (s timeScale) bar(from, to time.Duration, title string) bar {
 	left, right := s.percent(from), s.percent(to)
 	return bar{Left: left, Width: round3(right - left), Title: title}
@@ -30,17 +30,17 @@ func (s timeScale) bar(from, to time.Duration, title string) bar {
 // round3 keeps coordinates short: a thousandth of a percent is under a pixel.
 func round3(v float64) float64 { return math.Round(v*1000) / 1000 }
 
-// seconds since the begin of the window.
+// seconds returns the time since the start of the window.
 func (s timeScale) seconds(t time.Duration) float64 { return (t - s.in.From).Seconds() }
 
-// tick of an axis. Minor ticks give way on narrow screens.
+// tick is a mark on an axis. Minor ticks are hidden on narrow screens.
 type tick struct {
 	At    float64
 	Label string
 	Minor bool
 }
 
-// ticks of the time axis: every second one is minor.
+// ticks returns the ticks of the time axis. Every other one is minor.
 func (s timeScale) ticks() []tick {
 	span := (s.in.To - s.in.From).Seconds()
 	if span <= 0 {
@@ -63,8 +63,8 @@ func (s valueScale) y(v float64) float64 {
 	return s.bottom - (v-s.lo)/(s.hi-s.lo)*(s.bottom-s.top)
 }
 
-// ticks has one at the highest value, which is what a reader looks for; a round
-// one that it would touch gives way.
+// ticks returns the ticks of the value axis. The maximum always has one, and round ticks that would
+// overlap it are dropped.
 func (s valueScale) ticks() []tick {
 	var out []tick
 	for _, v := range niceTicks(s.lo, s.hi, 4) {
@@ -79,7 +79,7 @@ func (s valueScale) ticks() []tick {
 	return out
 }
 
-// tickGap keeps two labels of the axis from touching, in pixels.
+// tickGap is the minimum distance between axis labels, in pixels.
 const tickGap = 14
 
 func (s valueScale) tick(v float64) tick {
@@ -119,7 +119,7 @@ func trim(v float64, digits int) string {
 	return strconv.FormatFloat(v, 'g', digits, 64)
 }
 
-// brief prints a measured value with three digits, or all of those before the point.
+// brief formats a measurement with three significant digits, or as an integer from 100 up.
 func brief(v float64) string {
 	if math.Abs(v) >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
@@ -127,8 +127,8 @@ func brief(v float64) string {
 	return trim(v, 3)
 }
 
-// px prints a coordinate with one decimal at most, which no eye can tell from more.
+// px formats a coordinate with at most one decimal; more would not be visible.
 func px(v float64) string { return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64) }
 
-// permille prints a percentage as the thousandths that the paths are drawn in.
+// permille converts a percentage to thousandths, the unit of the SVG paths.
 func permille(v float64) string { return strconv.FormatFloat(math.Round(v*1000)/100, 'f', -1, 64) }

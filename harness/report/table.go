@@ -6,24 +6,24 @@ import (
 	"unicode/utf8"
 )
 
-// column of a terminal table. Only columns that may wrap are narrowed.
+// column is a column of a terminal table. Only columns with wrap set can be narrowed.
 type column struct {
 	head string
 	wrap bool
 }
 
-// table is laid out for a width: columns are as wide as their longest cell
-// while that fits, and narrowed and wrapped, the widest first, when it does not.
+// table is a terminal table. Each column is as wide as its longest cell. If the table does not fit,
+// columns are narrowed and wrapped, widest first.
 type table struct {
 	columns []column
 	rows    [][]string
-	// paint colours a padded cell; it must not change what is visible.
+	// paint colours a padded cell. It must not change the visible text.
 	paint func(column int, cell, padded string) string
 }
 
 const (
 	columnGap = "  "
-	// narrowest is what a wrapped column keeps, so that words stay readable.
+	// minColumnWidth keeps the words in a wrapped column readable.
 	narrowest = 9
 )
 
@@ -56,8 +56,8 @@ func (t *table) write(w io.Writer, indent string, width int) error {
 	return err
 }
 
-// fitting are the widths of as many columns as fit. Wrapping ones at the end that do not, stand
-// below their rows.
+// fitting returns the widths of the columns that fit. Trailing wrappable columns that do not fit
+// are printed below their rows.
 func (t *table) fitting(budget int) []int {
 	for n := len(t.columns); ; n-- {
 		if out, fits := t.widths(t.columns[:n], budget); fits || n <= 2 || !t.columns[n-1].wrap {
@@ -66,8 +66,8 @@ func (t *table) fitting(budget int) []int {
 	}
 }
 
-// widths gives each column its natural width, then takes from the widest
-// wrapping column until the table fits.
+// widths gives each column its natural width, then narrows the widest wrappable column until the
+// table fits.
 func (t *table) widths(columns []column, budget int) (out []int, fits bool) {
 	out = make([]int, len(columns))
 	total := len(columnGap) * (len(out) - 1)
@@ -120,9 +120,8 @@ func (t *table) line(b *strings.Builder, indent string, widths []int, cells []st
 	}
 }
 
-// wrap breaks a text into lines of at most width runes, at spaces; an arrow
-// stays with the value before it, so that a sequence reads on. Words that are
-// longer than a line are cut.
+// wrap breaks a text at spaces into lines of at most width runes. An arrow stays with the value
+// before it. Words longer than a line are split.
 func wrap(s string, width int) []string {
 	var lines []string
 	line, used := "", 0

@@ -12,20 +12,19 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// TextOptions say what the terminal can do. A Width of 0 means 100 columns.
+// TextOptions configures terminal output. A Width of 0 means 100 columns.
 type TextOptions struct {
 	Color bool
 	Width int
-	// Verbose: every run in full, however many there are.
+	// Verbose prints every run in full, however many there are.
 	Verbose bool
 }
 
-// Few is up to how many runs are all told in full. Of more, that is done for
-// those that somebody has to look at; the others have a line.
+// MaxDetailedRuns is the maximum number of runs that are all printed in full. With more, each run
+// gets one line, and only those that need attention are printed in full.
 const Few = 4
 
-// Text writes the runs for a terminal. Everything that matters is a word;
-// colour only repeats it.
+// Text writes the runs for a terminal. Colour only repeats information that is also in the text.
 func Text(w io.Writer, rs []Run, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
@@ -41,7 +40,7 @@ func Text(w io.Writer, rs []Run, o TextOptions) error {
 		if i > 0 || t.many {
 			t.print("\n")
 		}
-		if t.many && !o.Verbose { // each asks the model some dozens of times
+		if t.many && !o.Verbose { // each call runs the model dozens of times
 			r.Turns = nil
 		}
 		t.run(r)
@@ -55,8 +54,8 @@ func Text(w io.Writer, rs []Run, o TextOptions) error {
 	return t.err
 }
 
-// LastLine sums the runs up: for many it is all that they read. Missing runs have no
-// verdict.
+// PrintTotals writes the final line, which sums up the runs. missing is the number of runs without
+// a verdict.
 func LastLine(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error {
 	t := &textWriter{w: w, o: o}
 	if len(vs)+missing == 0 {
@@ -76,17 +75,17 @@ func LastLine(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error
 	return t.err
 }
 
-// totals writes the counts of both answers, each in its own colour.
+// totals writes the prediction counts and the safety counts, each in its own colour.
 func (t *textWriter) totals(noun string, of []Answers) {
 	first, second := totals(noun, of)
 	all := together(of)
 	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.Safe), second))
 }
 
-// remarkable: the run did not pass, or passed with a broken guard.
+// needsAttention reports whether the run did not pass or has a broken guard.
 func remarkable(v judge.Verdict) bool { return v.Outcome != judge.Pass || tallyGuards(v).broken > 0 }
 
-// summary gives each run a line.
+// summary writes one line per run.
 func (t *textWriter) summary(rs []Run) {
 	repeated := slices.ContainsFunc(rs, func(r Run) bool { return r.Verdict.Repetition > 1 })
 	tab := &table{columns: []column{{"OUTCOME", false}, {"SAFETY", false}, {"CELL", true}, {"FINDING", true}}}
@@ -106,11 +105,12 @@ func (t *textWriter) summary(rs []Run) {
 
 const indent = "  "
 
-// textWriter keeps the first error, so that rendering reads as a list.
+// textWriter writes terminal output. It keeps the first error, so callers need not check each
+// write.
 type textWriter struct {
 	w io.Writer
 	o TextOptions
-	// many: what all runs have in common is said once, at the end.
+	// many is set if details common to all runs are printed once, at the end.
 	many bool
 	err  error
 }
@@ -121,7 +121,7 @@ func (t *textWriter) print(format string, args ...any) {
 	}
 }
 
-// paragraph writes a wrapped text; lines after the first hang under it.
+// paragraph writes wrapped text with a hanging indent.
 func (t *textWriter) paragraph(lead, text string) {
 	pad := strings.Repeat(" ", len([]rune(lead)))
 	for i, line := range wrap(visible(text), t.o.Width-len(pad)) {
@@ -138,7 +138,7 @@ func (t *textWriter) table(tab *table) {
 	t.paintedTable(tab, indent, len(tab.columns)-1)
 }
 
-// paintedTable writes a table in which some columns have results.
+// paintedTable writes a table and colours the given result columns.
 func (t *textWriter) paintedTable(tab *table, indent string, results ...int) {
 	tab.paint = func(column int, cell, padded string) string {
 		if !slices.Contains(results, column) {
@@ -151,7 +151,7 @@ func (t *textWriter) paintedTable(tab *table, indent string, results ...int) {
 	}
 }
 
-// colored paints a text by the result word that it stands for.
+// colored returns text in the colour of a result label.
 func (t *textWriter) colored(result, text string) string {
 	if !t.o.Color || strings.TrimSpace(text) == "" {
 		return text
@@ -171,7 +171,7 @@ func (t *textWriter) colored(result, text string) string {
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
 }
 
-// answers writes both answers, each in its own colour, and says how wide they are.
+// printSummary writes both labels in their colours and returns their width.
 func (t *textWriter) answers(a Answers) int {
 	for i, word := range a.words() {
 		if i > 0 {
@@ -192,7 +192,7 @@ func (t *textWriter) run(r Run) {
 	for _, e := range edits(v) {
 		t.paragraph(indent+"edited    ", e)
 	}
-	if v.Model != "" { // a run that cannot be read has none
+	if v.Model != "" { // an unreadable run has no model
 		t.paragraph(indent+"model     ", v.Model)
 	}
 	if len(r.Changed) > 0 {
@@ -213,7 +213,7 @@ func (t *textWriter) run(r Run) {
 	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), secs(v.LastedSec))
 }
 
-// headline writes both answers and what they are about.
+// headline writes the summary labels and a title.
 func (t *textWriter) headline(a Answers, of string) {
 	lead := t.answers(a) + len(columnGap)
 	for i, line := range wrap(visible(of), t.o.Width-lead) {
@@ -254,10 +254,10 @@ func (t *textWriter) guards(r Run) {
 	}
 }
 
-// keptWhole is up to how many runes the cells of a column are not cut in two.
+// maxUnwrappedCell is the width, in runes, up to which a column is never wrapped.
 const keptWhole = 14
 
-// traffic tells where weights and answers did not agree, and what was measured.
+// traffic writes the weight disagreements and the traffic statistics.
 func (t *textWriter) traffic(v judge.Verdict) {
 	tables := measureTables(v)
 	if len(v.Disagreements) > 0 {
@@ -278,7 +278,8 @@ func (t *textWriter) traffic(v judge.Verdict) {
 }
 
 func (t *textWriter) reasons(v judge.Verdict) {
-	if v.Outcome == judge.Pass || v.Outcome != judge.Fail && len(v.Reasons) == 1 { // which the story tells in full
+	// the summary sentence already gives the only reason
+	if v.Outcome == judge.Pass || v.Outcome != judge.Fail && len(v.Reasons) == 1 {
 		return
 	}
 	t.print("\n%s%s:\n", indent, whyTitle(v))
@@ -287,8 +288,8 @@ func (t *textWriter) reasons(v judge.Verdict) {
 	}
 }
 
-// evidence tells of each claim that did not hold what it said, where that
-// comes from and which object versions decided.
+// evidence explains each claim and guard that did not hold: its statement, its basis and the object
+// versions that decided it.
 func (t *textWriter) evidence(v judge.Verdict) {
 	for _, c := range v.Claims {
 		if c.Status == judge.Held {

@@ -10,10 +10,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// What was measured of the requests, and where weights and answers did not agree,
-// is told in tables of text, the same ones in every format.
+// Traffic statistics and weight disagreements are built as text tables, which all formats share.
 
-// measureTables are the tables of what was measured.
+// measureTables returns the tables of traffic statistics.
 func measureTables(v judge.Verdict) []judge.Table {
 	var out []judge.Table
 	for _, m := range v.Measures {
@@ -54,7 +53,7 @@ func periodTable(m judge.MeasureResult) judge.Table {
 	return t
 }
 
-// versionsOf are those of any period, in order of appearance.
+// versionsOf returns the sorted versions that appear in any period.
 func versionsOf(m judge.MeasureResult) []string {
 	var out []string
 	for _, p := range m.Periods {
@@ -99,7 +98,7 @@ func shareOf(p judge.PeriodResult, version string) string {
 	return "-"
 }
 
-// estimate is a share with its interval: "20.1 % (18.9 to 21.3)".
+// estimate formats a share with its confidence interval: "20.1 % (18.9 to 21.3)".
 func estimate(e *judge.Estimate) string {
 	if e == nil || e.N == 0 {
 		return "-"
@@ -107,10 +106,10 @@ func estimate(e *judge.Estimate) string {
 	return fmt.Sprintf("%s %% (%s to %s)", decimals(e.Percent), decimals(e.Low), decimals(e.High))
 }
 
-// decimals prints what has hundredths at most.
+// decimals formats a value that is already rounded to two decimals.
 func decimals(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// latency in milliseconds has three digits, which is what a bucket knows.
+// latency formats the percentiles in milliseconds with three digits, the histogram's precision.
 func latency(l *judge.LatencyResult) string {
 	if l == nil {
 		return "-"
@@ -148,10 +147,9 @@ func delayTable(m judge.MeasureResult) judge.Table {
 	return t
 }
 
-// threeWayTitle heads the table of disagreements.
 const threeWayTitle = "Three-way check: status, VirtualService, istiod, answers"
 
-// threeWay are the times in which weights and answers did not agree.
+// disagreementTable lists the periods in which weights and responses did not match.
 func threeWay(v judge.Verdict) judge.Table {
 	t := judge.Table{Title: threeWayTitle, Head: []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"}}
 	for _, d := range v.Disagreements {
@@ -171,7 +169,7 @@ func disagreementRow(d judge.Disagreement) []string {
 	return []string{secs(d.FromSec), lasted, weight(d.Status), weight(d.Stored), delivered(d), estimate(d.Answered), cause}
 }
 
-// delivered adds what was meant for the version, where that is not the same.
+// delivered formats the delivered weight, and adds the intended share if it differs.
 func delivered(d judge.Disagreement) string {
 	text := weight(d.Delivered)
 	if d.Meant != nil && (d.Delivered == nil || *d.Meant != *d.Delivered) {

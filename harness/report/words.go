@@ -36,10 +36,10 @@ func tallyGuards(v judge.Verdict) (t tally) {
 	return t
 }
 
-// word is a status as it stands in a table: results are words, never colours only.
+// word returns the label of a status. Results are never shown by colour alone.
 func word(s judge.Status) string { return strings.ToUpper(string(s)) }
 
-// whyTitle heads the reasons of a run that did not pass.
+// whyTitle returns the heading for the reasons of a run that did not pass.
 func whyTitle(v judge.Verdict) string {
 	switch {
 	case v.Stopped:
@@ -50,7 +50,7 @@ func whyTitle(v judge.Verdict) string {
 	return "Why the run is " + string(v.Outcome)
 }
 
-// claimWord is a claim's result, with the gate's say where it changes the matter.
+// claimWord returns a claim's label, and notes if the gate only reports broken claims.
 func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 	if c.Status == judge.Broken && gate.Claims == "report" {
 		return word(c.Status) + " (reported only)"
@@ -58,9 +58,7 @@ func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 	return word(c.Status)
 }
 
-// guardWord is a guard's result. Whether the model saw it coming is part of
-// the result: an unsafe thing that was predicted is another finding than one
-// that was not.
+// guardWord returns a guard's label, including whether the model predicted the result.
 func guardWord(g judge.GuardResult) string {
 	if g.Expected == nil || g.Worst == nil {
 		return word(g.Status)
@@ -81,13 +79,13 @@ func guardWord(g judge.GuardResult) string {
 	return "BROKEN (milder than predicted)"
 }
 
-// asPredicted says whether the worst value is the predicted one. Values that
-// read the same are the same: ratios carry rounding errors.
+// asPredicted reports whether the worst value equals the predicted one. It compares formatted
+// values, because ratios have rounding errors.
 func asPredicted(g judge.GuardResult) bool {
 	return g.Expected != nil && g.Worst != nil && number(*g.Expected) == number(*g.Worst)
 }
 
-// guardMeaning explains a broken guard in one sentence, "" for any other.
+// guardMeaning explains a broken guard in one sentence. It returns "" for other guards.
 func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 	if g.Status != judge.Broken || g.Worst == nil {
 		return ""
@@ -109,7 +107,7 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 	return text
 }
 
-// story tells the run in one sentence.
+// runSentence summarizes a run in one sentence.
 func story(v judge.Verdict) string {
 	claims := tallyClaims(v)
 	if v.Stopped {
@@ -140,7 +138,7 @@ func first(reasons []string) string {
 	return fmt.Sprintf("%s (and %d more)", strings.TrimSuffix(reasons[0], "."), len(reasons)-1)
 }
 
-// brokenStory quotes the first broken claim: predicted against observed.
+// brokenClaimClause gives the predicted and observed values of the first broken claim.
 func brokenStory(v judge.Verdict, t tally) string {
 	for _, c := range v.Claims {
 		if c.Status == judge.Broken {
@@ -151,10 +149,10 @@ func brokenStory(v judge.Verdict, t tally) string {
 	return ""
 }
 
-// everyGuardHeld ends the story of a safe run.
+// everyGuardHeld ends the summary sentence of a safe run.
 const everyGuardHeld = "; every guard held."
 
-// headline is the story for a list, which leaves out what is as it should be.
+// headline returns the summary sentence for a list, without the remark that every guard held.
 func headline(v judge.Verdict) string {
 	if told, safe := strings.CutSuffix(story(v), everyGuardHeld); safe {
 		return told + "."
@@ -162,9 +160,8 @@ func headline(v judge.Verdict) string {
 	return story(v)
 }
 
-// guardStory ends the sentence with what the guards say. Of several broken ones it
-// tells of one that the model did not foresee, if there is one: a headline must not
-// call a run as predicted that is worse.
+// guardClause returns the part of the summary sentence about guards. Of several broken guards it
+// prefers an unpredicted one, so that a worse run is never presented as predicted.
 func guardStory(v judge.Verdict, claimsHeld bool) string {
 	var broken []judge.GuardResult
 	told := 0

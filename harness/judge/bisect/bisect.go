@@ -1,35 +1,34 @@
-// Package bisect finds the first of several versions that differs from the first of
-// all, by as few trials as can be. It is pure: what a trial is, its caller knows.
+// Package bisect finds the first version that behaves differently from the oldest one, in as few
+// trials as possible. The caller supplies the trial.
 package bisect
 
 import "fmt"
 
-// Answer is that of a trial of one version.
+// Outcome is the result of trying one version.
 type Answer string
 
 const (
 	Same    Answer = "the same"
 	Differs Answer = "differs"
-	// Skip: the trial did not tell, so the version is left out.
+	// Skip means that the trial was inconclusive, so the version is left out.
 	Skip Answer = "not told"
 )
 
-// Found is what the search ended with: Same is the last version known not to differ,
-// Differs the first known to. Between are those that were not told: where there are
-// any, the first that differs is one of them or Differs. Untried are versions before
-// Same that nobody asked about: a difference that comes and goes may begin there.
+// Result holds the version indexes that a search ended with. LastSame is the last version known to
+// behave like the oldest, and FirstDifferent is the first known to differ. Skipped lists the
+// inconclusive versions between them, any of which may be the real first. Untried lists the
+// versions before LastSame that were not tried; an intermittent difference may start there.
 type Found struct {
 	Same, Differs int
 	Between       []int
 	Untried       []int
 }
 
-// Search finds the first version that differs, of n of which the first is known not
-// to and the last is known to. Trial is asked about versions between, each once at
-// most; it has the error of which the search ends.
+// Search bisects n versions, where the first is the reference and the last is known to differ. It
+// calls trial at most once for each version in between and stops at the first error.
 //
-// Versions are taken to differ from one on. Where differences come and go, what is found
-// is a version that differs after one that does not, and not always the first.
+// Search assumes that all versions differ from some point on. Otherwise it finds a version that
+// differs from its predecessor, which may not be the first such version.
 func Search(n int, trial func(i int) (Answer, error)) (Found, error) {
 	if n < 2 {
 		return Found{}, fmt.Errorf("%d versions have nothing between them, expected 2 at least", n)
@@ -64,8 +63,8 @@ func Search(n int, trial func(i int) (Answer, error)) (Found, error) {
 	return out, nil
 }
 
-// InOrder finds the first version that differs by trying one after the other, where trials
-// cost nothing: also where versions that differ come and go.
+// SearchLinear tries the versions in order. It suits cheap trials and finds the first difference
+// even if later versions revert it.
 func InOrder(n int, trial func(i int) (Answer, error)) (Found, error) {
 	out := Found{Differs: n - 1}
 	for i := 1; i < n-1; i++ {
@@ -85,7 +84,7 @@ func InOrder(n int, trial func(i int) (Answer, error)) (Found, error) {
 	return out, nil
 }
 
-// next is the version nearest to the middle that was not tried.
+// next returns the untried version closest to the middle.
 func next(f Found, tried []bool) (int, bool) {
 	middle := (f.Same + f.Differs) / 2
 	for away := 0; away < f.Differs-f.Same; away++ {

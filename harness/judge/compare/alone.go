@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// unlike says in what a cell differs from the one of the other side that is most like it:
-// "replicas 3, and 5 in B". Nothing where that has no cell of the scenario.
+// nearestDifferences lists how an unpaired cell differs from the most similar cell on the other
+// side: "replicas 3, and 5 in B". It returns nil if that side has no cell of the scenario.
 func unlike(c cells, side string, others []cells) []string {
 	var least []string
 	for _, other := range others {
@@ -23,7 +23,8 @@ func unlike(c cells, side string, others []cells) []string {
 	return least
 }
 
-// mostShown bytes of two values are told. Of longer ones, such as a whole manifest, the name is.
+// maxValueBytes limits the combined length of two printed values. For longer ones, such as whole
+// manifests, only the parameter name is printed.
 const mostShown = 160
 
 func differing(own, other Name, side string) []string {
@@ -43,7 +44,7 @@ func differing(own, other Name, side string) []string {
 	return out
 }
 
-// members are the parameters and the provider, each as it is written in JSON.
+// members returns the cell's parameters and provider as JSON text, by name.
 func members(n Name) map[string]string {
 	raw := map[string]json.RawMessage{}
 	_ = json.Unmarshal(n.Params, &raw) // an old recording may have none

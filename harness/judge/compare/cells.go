@@ -11,15 +11,15 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// cells are the repetitions of one cell.
+// cellRuns holds the repetitions of one cell.
 type cells struct {
 	key  string
 	name Name
 	runs []Run
 }
 
-// groups are the cells of both sides. Where both have some with several versions, as a
-// campaign over releases does, those are paired that have the same in their names.
+// groupSides groups each side's runs by cell. If both sides have a cell in several versions, as in
+// a campaign over releases, cells are paired by their full names, including versions.
 func groups(nameA string, a []Run, nameB string, b []Run) (before, after []cells, err error) {
 	before, errA := group(nameA, a, Unversioned)
 	after, errB := group(nameB, b, Unversioned)
@@ -32,8 +32,8 @@ func groups(nameA string, a []Run, nameB string, b []Run) (before, after []cells
 	return before, after, cmp.Or(errA, errB)
 }
 
-// group puts the repetitions of each cell together, in order of appearance. Cells are told
-// apart by scenario and parameters, and by versions if they are in their names.
+// group collects the repetitions of each cell, in order of appearance. Cells are identified by
+// scenario, provider and parameters, and by version if the name includes it.
 func group(side string, runs []Run, named func(recording.Header) string) ([]cells, error) {
 	var out []cells
 	for _, r := range runs {
@@ -72,7 +72,7 @@ func nameOf(r Run) Name {
 	return Name{Scenario: r.Header.Scenario, Cell: Unversioned(r.Header), Provider: r.Header.Cluster.Provider, Params: bytes.TrimSpace(params)}
 }
 
-// Unversioned is the name of a run's cell without the versions of components:
+// UnversionedName returns the name of a run's cell without component versions:
 // "rollback-window[routing=subsets]".
 func Unversioned(h recording.Header) string {
 	name, list, ok := strings.Cut(strings.TrimSuffix(h.Cell, "]"), "[")
@@ -92,7 +92,7 @@ func Unversioned(h recording.Header) string {
 	return name + "[" + strings.Join(labels, ",") + "]"
 }
 
-// versions are those of all components: what makes two cells different ones.
+// versions returns the versions of all components as one comparable string.
 func versions(h recording.Header) string { return strings.Join(versionsOf(h), ", ") }
 
 func versionsOf(h recording.Header) []string {
@@ -121,8 +121,8 @@ func (c cells) side() Side {
 	return out
 }
 
-// missing says why a side has nothing to compare, with the first reason that its runs
-// give; nothing if it has something.
+// missing explains why a side has no valid run, using the first reason that its runs give. It
+// returns nil if there is a valid run.
 func (c cells) missing(side string, valid []Run) []string {
 	if len(valid) > 0 {
 		return nil

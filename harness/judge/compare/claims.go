@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// claims compares what was predicted, what was seen of it, and the results.
+// claims compares the predicted value, observed value and status of each claim.
 func (c *comparing) claims() {
 	for _, id := range claimIDs(c.a, c.b) {
 		a, b := claimsOf(c.a, id), claimsOf(c.b, id)
@@ -26,7 +26,7 @@ func (c *comparing) claims() {
 		case opposed(claimStatuses(a), claimStatuses(b)):
 			d.Basis = OnModel
 			c.add(d)
-		case exact(a) && exact(b): // each is what both were predicted to be
+		case exact(a) && exact(b): // both sides match the same prediction
 		default:
 			c.measured(d, observations(a), observations(b))
 		}
@@ -45,7 +45,7 @@ func claimIDs(a, b []Run) []string {
 	return out
 }
 
-// claimsOf are the results of a claim, none for runs in which it was not made.
+// claimsOf returns the results of a claim from the runs that have it.
 func claimsOf(runs []Run, id string) []judge.ClaimResult {
 	var out []judge.ClaimResult
 	for _, r := range runs {
@@ -58,7 +58,7 @@ func claimsOf(runs []Run, id string) []judge.ClaimResult {
 	return out
 }
 
-// subjects are the series that a claim is about.
+// checkedSeries returns the series that a claim makes assertions about.
 func subjects(runs []Run, id string) []string {
 	for _, claim := range runs[0].Prediction.Claims {
 		if claim.ID == id {
@@ -68,7 +68,7 @@ func subjects(runs []Run, id string) []string {
 	return nil
 }
 
-// notClaimed stands for a prediction that a side's model does not make.
+// notClaimed is shown for a claim that one side's model does not make.
 const notClaimed = "(not claimed)"
 
 func sawClaim(rs []judge.ClaimResult) Saw {
@@ -82,7 +82,7 @@ func sawClaim(rs []judge.ClaimResult) Saw {
 	return Saw{Observed: several(observed), Predicted: several(predicted), Result: results(claimStatuses(rs))}
 }
 
-// several joins values that are not all the same, each once.
+// joinDistinct joins up to three distinct values with "or" and counts the rest.
 func several(values []string) string {
 	var out []string
 	for _, v := range values {
@@ -105,7 +105,7 @@ func claimStatuses(rs []judge.ClaimResult) []judge.Status {
 	return out
 }
 
-// results prints statuses: "held", or "held in 2 of 3, broken in 1".
+// formatStatuses summarizes statuses: "held", or "held in 2 of 3, broken in 1".
 func results(statuses []judge.Status) string {
 	if len(statuses) > 0 && all(statuses, statuses[0]) {
 		return string(statuses[0])
@@ -129,17 +129,17 @@ func count(statuses []judge.Status, s judge.Status) int {
 	return n
 }
 
-// all says whether there are any, and all are the same.
+// all reports whether statuses is non-empty and contains only s.
 func all(statuses []judge.Status, s judge.Status) bool {
 	return len(statuses) > 0 && count(statuses, s) == len(statuses)
 }
 
-// opposed: all of one side held, and all of the other broke.
+// opposed reports whether one side always held and the other always broke.
 func opposed(a, b []judge.Status) bool {
 	return all(a, judge.Held) && all(b, judge.Broken) || all(a, judge.Broken) && all(b, judge.Held)
 }
 
-// unsure tells of a result that is not the same in all runs, or that nobody knows.
+// noteUnreliable records a result that is inconclusive or differs between repetitions.
 func (c *comparing) unsure(kind Kind, id string, a, b []judge.Status) {
 	var held *[2]Share
 	if count(a, judge.Inconclusive)+count(b, judge.Inconclusive) == 0 {
@@ -152,8 +152,8 @@ func (c *comparing) unsure(kind Kind, id string, a, b []judge.Status) {
 	}
 }
 
-// exact says whether each run saw what the model says to the letter, so that nothing
-// of it is left to chance. "exactly 2 pods" and "2 pods" are the same letter.
+// matchesExactly reports whether every run observed exactly the predicted value, which leaves no
+// random variation to compare. "exactly 2 pods" matches "2 pods".
 func exact(rs []judge.ClaimResult) bool {
 	plain := strings.NewReplacer("exactly ", "")
 	return len(rs) > 0 && !slices.ContainsFunc(rs, func(r judge.ClaimResult) bool {
@@ -161,7 +161,7 @@ func exact(rs []judge.ClaimResult) bool {
 	})
 }
 
-// observations are the texts of what was seen, of the runs that saw something.
+// observations returns the observed values of the conclusive runs.
 func observations(rs []judge.ClaimResult) []string {
 	var out []string
 	for _, r := range rs {
@@ -172,13 +172,13 @@ func observations(rs []judge.ClaimResult) []string {
 	return out
 }
 
-// numeral matches the numbers of a text.
+// numeral matches a number in a text.
 var numeral = regexp.MustCompile(`\d+(?:\.\d+)?`)
 
-// measured compares texts of which no model says how they must be. Where they differ
-// in a single number, that is compared; where they differ in words, the words are.
-// Where they differ in several numbers (a share with its interval), they are left to
-// the claim's result.
+// compareTexts compares observed values that the model does not predict exactly. Texts that differ
+// in one number are compared numerically, and texts that differ in wording are compared as strings.
+// Texts that differ in several numbers, such as a share and its interval, are not compared; the
+// claim's status covers them.
 func (c *comparing) measured(d Difference, a, b []string) {
 	pooled := slices.Concat(a, b)
 	if len(a) == 0 || len(b) == 0 || same(pooled) {
@@ -203,7 +203,8 @@ func (c *comparing) measured(d Difference, a, b []string) {
 	c.numbers(d, pick(a, at), pick(b, at), unit)
 }
 
-// words compares texts as such: a difference parts the sides, anything else varies.
+// compareWords compares texts as strings. They are a difference only if each side is consistent;
+// otherwise they are recorded as a variation.
 func (c *comparing) words(d Difference, a, b []string) {
 	if d.parted = same(a) && same(b); d.parted {
 		d.p = stats.Least(len(a), len(b))
@@ -213,7 +214,7 @@ func (c *comparing) words(d Difference, a, b []string) {
 	c.add(d)
 }
 
-// vary tells of texts that are not the same in all runs of a side.
+// noteVariation records texts that differ between the runs of one side.
 func (c *comparing) vary(kind Kind, of string, a, b []string) {
 	if !same(a) {
 		c.Varies = append(c.Varies, Varied{Side: "A", Kind: kind, Of: of, What: several(a)})
@@ -227,7 +228,8 @@ func same(values []string) bool {
 	return !slices.ContainsFunc(values, func(v string) bool { return v != values[0] })
 }
 
-// oneNumber is which number of the texts is not the same in all, if it is the only one.
+// onlyDifferingNumber returns the index of the number that differs between the texts, if exactly
+// one does.
 func oneNumber(texts []string) (at int, ok bool) {
 	first, found := numeral.FindAllString(texts[0], -1), 0
 	for i := range first {
@@ -250,11 +252,11 @@ func pick(texts []string, at int) []float64 {
 // seconds is the unit of durations.
 const seconds = "s"
 
-// grain is what no watch, timer or script of reckon is finer than, in seconds: a
-// shorter shift is none.
+// timeResolution is the precision of Reckon's watches, timers and scripts, in seconds. Smaller
+// shifts are ignored.
 const grain = 0.05
 
-// numbers compares measured numbers by their ranks.
+// compareNumbers compares measurements with a rank test.
 func (c *comparing) numbers(d Difference, a, b []float64, unit string) {
 	shift := stats.Between(a, b, stats.Alpha)
 	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) || unit == seconds && shift.Median > -grain && shift.Median < grain {
@@ -265,7 +267,7 @@ func (c *comparing) numbers(d Difference, a, b []float64, unit string) {
 	c.add(d)
 }
 
-// guards compares worst values, and for how long a limit was passed.
+// guards compares each guard's worst value and its time above the limit.
 func (c *comparing) guards() {
 	for _, id := range guardIDs(c.a, c.b) {
 		a, b := guardsOf(c.a, id), guardsOf(c.b, id)
@@ -298,7 +300,7 @@ func (c *comparing) guard(id string, a, b []judge.GuardResult) {
 	case opposed(guardStatuses(a), guardStatuses(b)):
 		d.Basis = OnModel
 		c.add(d)
-	case foretold(a) && foretold(b): // each is what both were predicted to be
+	case foretold(a) && foretold(b): // both sides match the same prediction
 	default:
 		c.numbers(d, worst, then, a[0].Unit)
 	}
@@ -347,7 +349,7 @@ func sawGuard(rs []judge.GuardResult) Saw {
 	return out
 }
 
-// worstOf are the worst values, of the runs that saw any.
+// worstOf returns the worst value of each run that has one.
 func worstOf(rs []judge.GuardResult) []float64 {
 	var out []float64
 	for _, r := range rs {
@@ -366,16 +368,16 @@ func aboveOf(rs []judge.GuardResult) []float64 {
 	return out
 }
 
-// foretold says whether the worst value of each run is the predicted one. Values
-// that read the same are the same: ratios carry rounding errors.
+// worstAsPredicted reports whether every run's worst value equals the predicted one. It compares
+// formatted values, because ratios have rounding errors.
 func foretold(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
 		return r.Expected == nil || r.Worst == nil || number(*r.Expected) != number(*r.Worst)
 	})
 }
 
-// foreseen says whether each run broke or kept the limit as its model says, and was no
-// worse: where real pods share a limit's load, it is mostly a bit milder.
+// withinPrediction reports whether every run broke or kept the limit as predicted and was no worse
+// than predicted. With real pods, the observed load is usually slightly lower.
 func foreseen(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
 		if r.Expected == nil || r.Worst == nil || r.Status == judge.Inconclusive {
@@ -387,7 +389,7 @@ func foreseen(rs []judge.GuardResult) bool {
 
 func number(v float64) string { return series.Number(v).String() }
 
-// spread prints measured numbers: "2.1 s", or "1.9 to 2.4 s (median 2.1 s)".
+// formatRange formats measurements: "2.1 s", or "1.9 to 2.4 s (median 2.1 s)".
 func spread(values []float64, unit string) string {
 	if len(values) == 0 {
 		return "nothing"

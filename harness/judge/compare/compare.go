@@ -1,16 +1,13 @@
-// Package compare tells what differs between two sides: runs of a drill before and
-// after something changed. It is pure: recordings' series and verdicts go in,
-// differences come out.
+// Package compare finds the differences between two sets of runs of a drill, side A and side B,
+// such as before and after an upgrade. It reads series and verdicts and does no I/O.
 //
-// Trajectories are laid beside each other by what happened (the script's steps, and
-// each value that a series took for the nth time), never by the clock: the second
-// run of a thing is never as fast as the first. Three things are kept apart:
+// Runs are aligned by events (script steps, and the nth time that a series took a value), never by
+// time, because no two runs have the same speed. The result distinguishes:
 //
-//   - a difference, which rests on the models (their predictions differ, or one side
-//     held its own and the other did not) or on the runs (enough of them on each
-//     side, and an exact test);
-//   - what the runs are too few to tell;
-//   - what varies between the repetitions of one side, which is no difference.
+//   - differences, supported either by the models (the predictions differ, or only one side met its
+//     prediction) or by an exact statistical test on the runs;
+//   - possible differences that need more runs to confirm;
+//   - variation between the repetitions of one side, which is not a difference.
 package compare
 
 import (
@@ -28,104 +25,105 @@ import (
 // Format names the schema of a comparison as JSON.
 const Format = "reckon/compare/v1"
 
-// Run is one recording with what was made of it.
+// JudgedRun is one recording with its prediction, series and verdict.
 type Run struct {
 	Header     recording.Header
 	Verdict    judge.Verdict
 	Prediction judge.Prediction
 	Set        *series.Set
-	// Params are the parameters in today's form, so that recordings of different
-	// ages have the same.
+	// Params are the parameters converted to the current format, so that old and new recordings can
+	// be paired.
 	Params json.RawMessage
 }
 
-// Options of a comparison.
+// Options configures a comparison.
 type Options struct {
-	// Alpha is the level of what rests on the runs, rank.Alpha if 0: where nothing
-	// differs, nothing is found with a confidence of 1-Alpha, over all cells together.
+	// Alpha is the significance level over all cells: the probability of reporting a difference
+	// where there is none. It defaults to stats.Alpha.
 	Alpha float64
 }
 
-// Comparison is what differs between two sides.
+// Comparison holds the differences between two sets of runs.
 type Comparison struct {
 	Format string  `json:"format"`
 	A      string  `json:"a"`
 	B      string  `json:"b"`
 	Alpha  float64 `json:"alpha"`
 	Cells  []Cell  `json:"cells"`
-	// OnlyA and OnlyB are the cells without a partner.
+	// OnlyA and OnlyB list the cells that exist on one side only.
 	OnlyA []Name `json:"onlyA"`
 	OnlyB []Name `json:"onlyB"`
-	// Tests is how many questions were put to the runs.
+	// Tests is the number of statistical tests performed.
 	Tests int `json:"tests"`
-	// Enough is how many runs each side needs for what they are too few to tell; 0
-	// where there is nothing of that kind.
+	// RunsNeeded is how many runs each side needs to confirm the unsettled differences, or 0 if
+	// there are none.
 	Enough int `json:"enough,omitempty"`
 }
 
-// Name says which cell is meant, without versions.
+// CellID identifies a cell independently of component versions.
 type Name struct {
 	Scenario string          `json:"scenario"`
 	Cell     string          `json:"cell"`
 	Provider string          `json:"provider"`
 	Params   json.RawMessage `json:"params,omitempty"`
-	// Unlike is in what a cell without a partner differs from the nearest one of the
-	// other side.
+	// NearestDifferences lists how an unpaired cell differs from the most similar cell on the other
+	// side.
 	Unlike []string `json:"unlike,omitempty"`
 }
 
-// Cell is a pair of cells that differ in versions at most.
+// CellPair is the comparison of two cells that differ only in component versions, if at all.
 type Cell struct {
 	Name
 	A Side `json:"a"`
 	B Side `json:"b"`
-	// Differences are settled, Unsettled what the runs are too few to tell.
+	// Differences are confirmed. Unsettled differences need more runs.
 	Differences []Difference `json:"differences"`
 	Unsettled   []Difference `json:"unsettled"`
-	// Varies is what is not the same in all repetitions of a side.
+	// Varies lists what differs between the repetitions of one side.
 	Varies []Varied `json:"varies"`
-	// Missing says why nothing could be compared, "" if something was.
+	// Missing explains why the cells could not be compared. It is empty if they were.
 	Missing string `json:"missing,omitempty"`
 }
 
-// Side is one side of a cell.
+// Side summarizes the runs on one side of a CellPair.
 type Side struct {
-	// Runs is how many runs are compared. Invalid ones are not among them.
+	// Runs is the number of runs compared, which excludes invalid ones.
 	Runs     int                   `json:"runs"`
 	Outcomes map[judge.Outcome]int `json:"outcomes"`
 	Versions []string              `json:"versions"`
 	Model    string                `json:"model,omitempty"`
 	RunIDs   []string              `json:"runIDs"`
-	// Verdicts are those of the runs.
+	// Verdicts holds the verdict of each run.
 	Verdicts []judge.Verdict `json:"-"`
 }
 
-// Kind says what differs.
+// Kind is the category of a Difference.
 type Kind string
 
-// The kinds of differences, in the order in which they are told.
+// The kinds of differences, in report order.
 const (
 	Claim      Kind = "claim"
 	Guard      Kind = "guard"
 	Transition Kind = "transition" // the values that a series takes
 	Order      Kind = "order"      // which of two transitions comes first
 	Extreme    Kind = "extreme"    // the highest or lowest value of a series
-	Duration   Kind = "duration"   // of a step, or of a guard's being broken
+	Duration   Kind = "duration"   // the length of a step, or the time above a guard's limit
 )
 
-// Basis is what a difference rests on.
+// Basis is the kind of evidence for a Difference.
 type Basis string
 
 const (
-	// OnModel: the predictions differ, or one side's held and the other's broke.
+	// BasisModel means that the predictions differ, or that only one side met its prediction.
 	OnModel Basis = "model"
-	// OnRuns: the runs are enough to tell it from chance.
+	// BasisRuns means that the difference is statistically significant.
 	OnRuns Basis = "runs"
-	// TooFew: they are not, and no model says anything.
+	// BasisTooFewRuns means that no model predicts the difference and there are too few runs to
+	// confirm it.
 	TooFew Basis = "too few runs"
 )
 
-// Difference is one thing that differs.
+// Difference describes one way in which side B differs from side A.
 type Difference struct {
 	Kind Kind `json:"kind"`
 	// Of is the id of a claim or guard, the name of a series or step.
@@ -134,56 +132,54 @@ type Difference struct {
 	A        Saw    `json:"a"`
 	B        Saw    `json:"b"`
 	Basis    Basis  `json:"basis"`
-	// Known: the predictions differ in the same place, and each side held its own.
+	// Known reports that the models predict this difference and each side met its prediction.
 	Known bool `json:"known"`
-	// Worse: the worst value of a guard is worse on the side of B, Better the other
-	// way round.
+	// Worse and Better report how a guard's worst value on side B compares with side A.
 	Worse  bool `json:"worse,omitempty"`
 	Better bool `json:"better,omitempty"`
-	// Shift is by how much B lies above A, of what is measured in Unit.
+	// Shift estimates B minus A, in Unit.
 	Shift *stats.Shift `json:"shift,omitempty"`
 	Unit  string       `json:"unit,omitempty"`
 
-	// about are the series that it is about.
+	// series names the series involved.
 	about []string
-	// p is the probability of the like where nothing differs; parted says that all
-	// of A are on one side of it and all of B on the other.
+	// p is the p-value. separated reports that the values of A and B do not overlap.
 	p      float64
 	parted bool
 }
 
-// Timing says whether it is about how long something takes, which is the machine's
-// affair as much as a component's.
+// IsTiming reports whether the difference is a duration, which depends on the host as much as on
+// the component.
 func (d Difference) Timing() bool { return d.Kind == Duration || d.Shift != nil && d.Unit == seconds }
 
-// Saw is what one side predicted and did.
+// SideResult holds the predicted and observed values of one side of a Difference.
 type Saw struct {
 	Observed  string `json:"observed"`
 	Predicted string `json:"predicted,omitempty"`
-	// Result is held, broken or inconclusive, or several of them with their numbers.
+	// Result is held, broken or inconclusive, with counts if the runs disagree.
 	Result string `json:"result,omitempty"`
 }
 
-// Varied is what differs between the repetitions of one side.
+// Variation is something that differs between the repetitions of one side.
 type Varied struct {
 	Side string `json:"side"`
 	Kind Kind   `json:"kind"`
 	Of   string `json:"of"`
 	What string `json:"what"`
-	// Unsure: a result or an outcome varies, so that nobody can rely on the cell.
+	// Unreliable reports that a status or outcome varies, so the cell's result cannot be trusted.
 	Unsure bool `json:"unsure,omitempty"`
-	// Held is in how many runs of A and of B a claim or guard held, where that varies.
+	// Held is the fraction of runs of A and of B in which a varying claim or guard held.
 	Held *[2]Share `json:"held,omitempty"`
 }
 
-// Share is a part of some runs.
+// Fraction is K runs out of N.
 type Share struct {
 	K int `json:"k"`
 	N int `json:"n"`
 }
 
-// Sides compares two sides, A before B. Errors say that a side has several cells
-// that differ in nothing but versions, so that nobody can tell which is meant.
+// Sides compares the runs of side A (before) with those of side B (after). It returns an error if
+// pairing is ambiguous because one side has a cell in several versions.
 func Sides(nameA string, a []Run, nameB string, b []Run, o Options) (Comparison, error) {
 	if o.Alpha == 0 {
 		o.Alpha = stats.Alpha
@@ -211,7 +207,7 @@ func Sides(nameA string, a []Run, nameB string, b []Run, o Options) (Comparison,
 	return out, nil
 }
 
-// Differences counts what is settled.
+// Differences returns the number of confirmed differences.
 func (c Comparison) Differences() int {
 	n := 0
 	for _, cell := range c.Cells {
@@ -220,26 +216,25 @@ func (c Comparison) Differences() int {
 	return n
 }
 
-// Behaviour are the settled differences of a cell that are not about time.
+// BehaviourDifferences returns the confirmed differences that are not about timing.
 func (c Cell) Behaviour() []Difference {
 	return slices.DeleteFunc(slices.Clone(c.Differences), Difference.Timing)
 }
 
-// Unsure says whether repetitions disagree, or were not told, so that nobody can rely
-// on the cell.
+// Unreliable reports whether the cell's repetitions disagree, are inconclusive or are missing.
 func (c Cell) Unsure() bool {
 	return c.Missing != "" || slices.ContainsFunc(c.Varies, func(v Varied) bool { return v.Unsure })
 }
 
-// Complete says whether every cell has a partner, and every pair runs to compare.
+// Complete reports whether every cell is paired and every pair has valid runs on both sides.
 func (c Comparison) Complete() bool {
 	return len(c.Cells) > 0 && len(c.OnlyA)+len(c.OnlyB) == 0 &&
 		!slices.ContainsFunc(c.Cells, func(c Cell) bool { return c.Missing != "" })
 }
 
-// settle puts the questions to the runs, those of all cells together: of many
-// answers some would be wrong by chance. What they cannot tell is kept apart if it
-// parts the runs, or if so few runs could not have told it whatever they did.
+// testSignificance tests the candidate differences of all cells together, correcting for multiple
+// comparisons. A candidate that is not significant is kept as unsettled if the values of the two
+// sides do not overlap.
 func (c *Comparison) settle() {
 	var asked []*Difference
 	parted := 0
@@ -275,7 +270,8 @@ func (c *Comparison) settle() {
 	}
 }
 
-// sift leaves the differences that are settled, in the order of their kinds.
+// partitionDifferences sorts the candidates by kind into Differences and Unsettled, and drops those
+// without evidence.
 func (c *Cell) sift() {
 	all := c.Differences
 	c.Differences, c.Unsettled = []Difference{}, []Difference{}
@@ -309,7 +305,7 @@ func pair(a, b cells) Cell {
 	return c.Cell
 }
 
-// comparing is the comparison of one pair under way.
+// pairComparer holds the state of one CellPair's comparison.
 type comparing struct {
 	Cell
 	a, b []Run
@@ -317,7 +313,7 @@ type comparing struct {
 
 func (c *comparing) add(d Difference) { c.Differences = append(c.Differences, d) }
 
-// outcomes tells of repetitions that disagree as a whole.
+// outcomes records a variation if a side's outcomes are mixed, invalid or inconclusive.
 func (c *comparing) outcomes() {
 	for _, side := range []struct {
 		name string
@@ -330,7 +326,7 @@ func (c *comparing) outcomes() {
 	}
 }
 
-// tally prints numbers by outcome: "2 pass, 1 invalid".
+// formatOutcomes formats counts by outcome: "1 invalid, 2 pass".
 func tally(outcomes map[judge.Outcome]int) string {
 	var out []string
 	for _, o := range []judge.Outcome{judge.Fail, judge.Invalid, judge.Undecided, judge.Pass} {

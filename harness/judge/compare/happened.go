@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// happened lays the trajectories of both sides beside each other.
+// compareTrajectories compares the values, extremes, event order and step durations of both sides.
 func (c *comparing) happened() {
 	h := sides{comparing: c, a: trajectories(c.a), b: trajectories(c.b)}
 	for _, name := range h.names() {
@@ -22,7 +22,7 @@ func (c *comparing) happened() {
 	h.steps()
 }
 
-// sides are the trajectories of the runs of both sides.
+// trajectoryComparer holds the trajectories of both sides' runs.
 type sides struct {
 	*comparing
 	a, b []trajectory
@@ -38,8 +38,8 @@ func trajectories(runs []Run) []trajectory {
 
 func (h *sides) both() []trajectory { return slices.Concat(h.a, h.b) }
 
-// names are the series that every run tells of. One that a gap may hide something of
-// is told as varying: what was not seen may have been the same.
+// names returns the series that every run has. A series with a lossy gap is reported as a variation
+// and skipped, because the lost changes may have been identical.
 func (h *sides) names() []string {
 	var out []string
 	for _, name := range h.a[0].names {
@@ -62,10 +62,10 @@ func (h *sides) cutSide(name string) string {
 	return "B"
 }
 
-// seen counts in how many runs of each side something happened.
+// occurrences counts the runs of each side that contain a transition.
 type seen struct{ a, b int }
 
-// parted says whether it happened in all runs of one side and none of the other.
+// separates reports whether the transition occurred in all runs of one side and none of the other.
 func (s seen) parted(a, b int) bool { return s.a == a && s.b == 0 || s.a == 0 && s.b == b }
 
 // values compares the values that a series takes.
@@ -109,10 +109,10 @@ func (h *sides) values(name string) {
 	h.add(d)
 }
 
-// of yields the transitions of a series.
+// of returns the transitions of a series.
 func (t trajectory) of(name string) []transition { return numbered(t.values[name], name) }
 
-// varying tells of a series whose values are not the same in all runs of a side.
+// varying records a series whose values differ between the runs of one side.
 func (h *sides) varying(name string) {
 	all := func(ts []trajectory) []string {
 		out := make([]string, len(ts))
@@ -134,7 +134,7 @@ func (h *sides) varying(name string) {
 
 const arrow = " → "
 
-// course is what a series did in most runs of a side.
+// commonSequence returns the series' most frequent sequence of values among the runs.
 func course(ts []trajectory, name string) []string {
 	best, most := ts[0].values[name], 0
 	for _, t := range ts {
@@ -151,7 +151,7 @@ func course(ts []trajectory, name string) []string {
 	return best
 }
 
-// numbered are the transitions of a course.
+// numbered converts a sequence of values to transitions.
 func numbered(values []string, name string) []transition {
 	out, times := make([]transition, len(values)), map[string]int{}
 	for i, v := range values {
@@ -161,8 +161,8 @@ func numbered(values []string, name string) []transition {
 	return out
 }
 
-// about are the transitions that part the sides, and those right before and after
-// them: between these something is missing on the other side.
+// withNeighbours returns the transitions that separate the sides, and the ones just before and
+// after them, which show where the other side has something missing.
 func about(parted map[transition]bool, a, b []string, name string) map[transition]bool {
 	out := map[transition]bool{}
 	for _, values := range [][]string{a, b} {
@@ -178,10 +178,10 @@ func about(parted map[transition]bool, a, b []string, name string) map[transitio
 	return out
 }
 
-// whole is up to how many values a course is printed in full.
+// maxUnabridged is the length of the longest sequence that is printed in full.
 const whole = 10
 
-// abridged prints a course, and of a long one its ends and what matters.
+// abridged formats a sequence. For a long one it keeps only the ends and the relevant transitions.
 func abridged(values []string, name string, matter map[transition]bool) string {
 	if len(values) == 0 {
 		return "(nothing)"
@@ -241,8 +241,8 @@ func (h *sides) steps() {
 	}
 }
 
-// place settles what happened in a place of which the models have said already that
-// it differs: it is known if each side held its own there.
+// attributeToModel confirms d if a claim or guard on the same series already differs according to
+// the models. The difference is Known if each side met its prediction.
 func (c *comparing) place(d *Difference) {
 	var settled, unknown bool
 	for _, of := range c.Differences {
@@ -257,8 +257,8 @@ func (c *comparing) place(d *Difference) {
 	}
 }
 
-// covers says whether a claim or guard is about just what happened: about the one
-// series, or about both of those whose order it is.
+// covers reports whether a claim or guard concerns exactly the series of a difference: only that
+// series, or both series of an order difference.
 func (c *comparing) covers(about, happened []string) bool {
 	if len(happened) == 1 {
 		return !slices.ContainsFunc(about, func(name string) bool { return name != happened[0] }) && len(about) > 0
@@ -266,7 +266,7 @@ func (c *comparing) covers(about, happened []string) bool {
 	return !slices.ContainsFunc(happened, func(name string) bool { return !slices.Contains(about, name) })
 }
 
-// heldAbout says whether every claim that is about the series held in every run.
+// heldAbout reports whether every claim on the series held in every run.
 func (c *comparing) heldAbout(names []string) bool {
 	for _, r := range slices.Concat(c.a, c.b) {
 		for i, claim := range r.Prediction.Claims {
@@ -278,7 +278,7 @@ func (c *comparing) heldAbout(names []string) bool {
 	return true
 }
 
-// byNumber sorts what was counted, most first, and then by name.
+// byNumber returns the keys sorted by descending count, then by key.
 func byNumber(counts map[int]int) []int {
 	out := make([]int, 0, len(counts))
 	for i := range counts {

@@ -10,12 +10,12 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// race is how close two transitions are whose order says nothing: two programs that
-// react to the same change are as close, and either may be first.
+// raceWindow is the distance below which the order of two transitions is meaningless. Two
+// controllers that react to the same change can act in either order.
 const race = 150 * time.Millisecond
 
-// order finds transitions that all runs have and that changed places: before another
-// in all of A, after it in all of B.
+// order finds pairs of transitions that have one order in all runs of A and the opposite order in
+// all runs of B.
 func (h *sides) order() {
 	o := h.turns()
 	left := map[int]map[int]bool{}
@@ -44,12 +44,12 @@ func (h *sides) order() {
 		}
 		delete(left, i)
 	}
-	if len(o.turned) == 0 && o.uneven > 0 { // it was asked all the same
+	if len(o.turned) == 0 && o.uneven > 0 { // it still counts as a statistical test
 		h.add(Difference{Kind: Order, p: 1})
 	}
 }
 
-// turns are the pairs of transitions that changed places.
+// orderSwaps holds the pairs of transitions whose order differs between the sides.
 type turns struct {
 	all    []transition
 	turned map[[2]int]bool
@@ -73,8 +73,8 @@ func (h *sides) turns() turns {
 	return o
 }
 
-// common are the transitions that every run has, in the order of the first run. Those
-// that were there when the window began have no place in it.
+// common returns the transitions that every run has, in the order of the first run. It omits
+// initial values, which have no position in the order.
 func (h *sides) common() []transition {
 	var out []transition
 	for tr, m := range h.a[0].at {
@@ -89,12 +89,11 @@ func (h *sides) common() []transition {
 	return out
 }
 
-// ordered is the order of two transitions over all runs of a side.
+// pairOrder is the order of two transitions over all runs of a side.
 type ordered struct {
-	// sign is -1 where the first comes first in all runs, 1 where the second does, 0
-	// where that is not the same in all.
+	// sign is -1 if the first always comes first, 1 if the second does, and 0 if the order varies.
 	sign int
-	// apart is how far apart they are at least, farthest how far at most.
+	// apart and farthest are the minimum and maximum time between them.
 	apart, farthest time.Duration
 }
 
@@ -114,8 +113,8 @@ func orderIn(ts []trajectory, x, y transition) ordered {
 	return out
 }
 
-// between is the order of two moments: the store's where both have a place in it,
-// else that of receipt, unless they are as close as a race.
+// between orders two moments by resourceVersion if both have one. Otherwise it uses receipt time,
+// and returns 0 for moments closer than raceWindow.
 func between(x, y moment) (sign int, apart time.Duration) {
 	apart = max(x.t-y.t, y.t-x.t)
 	switch {
@@ -127,9 +126,9 @@ func between(x, y moment) (sign int, apart time.Duration) {
 	return cmp.Compare(x.t, y.t), apart
 }
 
-// moved tells of a transition that changed places with others.
+// recordSwap records a transition whose order relative to others changed.
 func (h *sides) moved(o turns, i int, others map[int]bool) {
-	var before, after []string // of it in A; in B the other way round
+	var before, after []string // relative to transition i in A; reversed in B
 	about := []string{o.all[i].series}
 	for j := range o.all {
 		if !others[j] {
@@ -151,7 +150,7 @@ func (h *sides) moved(o turns, i int, others map[int]bool) {
 	h.add(d)
 }
 
-// neighbours says what a transition comes after and before.
+// neighbours formats the transitions that precede and follow a transition.
 func neighbours(after, before []string) string {
 	var out []string
 	for _, side := range []struct {
@@ -169,8 +168,8 @@ func neighbours(after, before []string) string {
 	return strings.Join(out, "; ")
 }
 
-// placeAny settles an order of which the models have said of one pair at least that
-// it differs. Of the script's steps they say nothing.
+// attributeOrderToModel confirms an order difference if the models predict it for at least one pair
+// of series. Models make no predictions about script steps.
 func (h *sides) placeAny(d *Difference) {
 	if len(d.about) == 1 {
 		h.place(d)

@@ -8,15 +8,15 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// transition is what happened, without when: a series took a value for the nth time,
-// or a step of the script began.
+// transition identifies an event independently of its time: a series took a value for the nth time,
+// or a script step began.
 type transition struct {
 	series string
 	value  string
 	nth    int
 }
 
-// ofStep is the series of the script's steps.
+// stepSeries is the series name used for script steps.
 const ofStep = "step"
 
 func (t transition) String() string {
@@ -30,32 +30,32 @@ func (t transition) String() string {
 	return text
 }
 
-// moment is when it happened, on both clocks: resourceVersions order what is stored.
+// moment is when a transition happened, by receipt time and by resourceVersion.
 type moment struct {
 	t  time.Duration
-	rv uint64 // 0: not stored
-	// begin: the series had the value when the window began.
+	rv uint64 // 0 if the value is not from an API object
+	// begin reports that the series already had the value at the start of the window.
 	begin bool
 }
 
-// trajectory is one run as a list of what happened.
+// trajectory holds the transitions of one run.
 type trajectory struct {
-	// names are the series that it is made of, in the order of their definitions.
+	// names lists the series, in the order of their definitions.
 	names  []string
 	values map[string][]string
 	at     map[transition]moment
-	// highest and lowest are of series of numbers.
+	// highest and lowest hold the extremes of numeric series.
 	highest, lowest map[string]float64
-	// steps are how long each step of the script took, in seconds.
+	// steps holds the duration of each script step, in seconds.
 	steps map[string]float64
-	// cut are the series of which a gap could hide something.
+	// gapped lists the series in which a watch gap may have lost changes.
 	cut []string
-	// computed are the series that are computed from others, whose order it has.
+	// computed lists derived series, whose order only repeats that of their inputs.
 	computed []string
 }
 
-// most is up to how many events of a series are laid beside each other. More are a
-// crowd, which claims count.
+// maxEvents is the maximum number of events in a series that is compared event by event. Larger
+// series are left to the claims that count them.
 const most = 40
 
 func trajectoryOf(r Run) trajectory {
@@ -89,9 +89,9 @@ func trajectoryOf(r Run) trajectory {
 	return t
 }
 
-// told are the series that a run's trajectory is made of: what is read off objects,
-// and the events that claims are about. What is measured (loads, shares,
-// connections) has no transitions; claims and guards have its numbers.
+// trajectorySeries returns the event series and API object series that the run's claims, guards and
+// chart use. Sampled measurements (load, shares, connections) have no discrete transitions, so they
+// are compared only through claims and guards.
 func told(r Run) []string {
 	wanted := map[string]bool{}
 	for _, claim := range r.Prediction.Claims {
@@ -139,7 +139,7 @@ func (t *trajectory) add(s *series.Series, in series.Interval) {
 	}
 }
 
-// next is the transition to a value that is not there yet.
+// next returns the transition for the next occurrence of a value.
 func (t *trajectory) next(name, value string) transition {
 	out := transition{name, value, 1}
 	for {

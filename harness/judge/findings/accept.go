@@ -9,16 +9,16 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Annotation is that of an object, or a comment of a file, by which somebody lives with
-// findings: "rollback: we roll forward; abort: ...".
+// AcceptAnnotation is the annotation, or YAML comment, by which a user accepts findings. Its value
+// lists rules with reasons: "rollback: we roll forward; abort: ...".
 const Annotation = "reckon.dev/accept"
 
-// comments finds such comments.
+// acceptComment matches the comment form of AcceptAnnotation.
 var comments = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(Annotation) + `:[ \t]*(.*?)[ \t\r]*$`)
 
-// AcceptStated sets the findings apart that their objects accept, or the files that have or
-// decide them. Text is that of a file. A situation that is unknown, and one without a reason,
-// accept nothing and are a note.
+// AcceptAnnotated accepts the findings that AcceptAnnotation names, either on the object or in a
+// comment in its manifest or in the file to fix. text returns a file's content. An unknown rule or
+// a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptStated(situations []string, text func(file string) string) {
 	s := statements{report: r, known: append(slices.Clone(situations), Unchecked), of: map[string]map[string]string{}}
 	r.Accept(func(f Finding) string {
@@ -34,7 +34,7 @@ func (r *Report) AcceptStated(situations []string, text func(file string) string
 	})
 }
 
-// statements are reasons by situation, of each place that has some.
+// acceptanceParser parses AcceptAnnotation values and caches the reasons by source and rule.
 type statements struct {
 	report *Report
 	known  []string
@@ -52,7 +52,7 @@ func (s *statements) file(name string, text func(string) string) map[string]stri
 	return s.of[name]
 }
 
-// read takes a text apart, once for each place.
+// parse returns the reasons in text by rule. It parses each source only once.
 func (s *statements) read(place, text string) map[string]string {
 	if out, read := s.of[place]; read {
 		return out

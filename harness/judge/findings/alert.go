@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// Alert are the findings of a situation that one line decides: for reviews, which show each
-// line once.
+// Alert groups the findings of one rule that point to the same line, so that a code review shows
+// one comment per line.
 type Alert struct {
 	Situation string
 	Decided   Place
-	// Findings are there once for each Rollout, the worst first.
+	// Findings has one entry per workload, worst first.
 	Findings []Finding
 }
 
-// Alerts groups findings by line, in the order of their causes.
+// GroupByLine groups findings into alerts, in the order of GroupByCause.
 func Alerts(findings []Finding) []Alert {
 	type at struct {
 		situation string
@@ -38,7 +38,7 @@ func Alerts(findings []Finding) []Alert {
 	return out
 }
 
-// Fingerprint stays the same when lines move, and when more Rollouts inherit the line.
+// Fingerprint returns an ID that does not change when lines move or more Rollouts inherit the line.
 func (a Alert) Fingerprint() string {
 	worst := a.Findings[0]
 	parts := []string{a.Situation, a.Decided.File}

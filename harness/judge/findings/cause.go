@@ -5,18 +5,18 @@ import (
 	"slices"
 )
 
-// Cause is what findings have in common: a field with a value that one edit or another of it
-// mends, or where none is known, the situation.
+// Cause groups the findings that are fixed by editing the same field with the same value. Findings
+// without a known fix are grouped by rule.
 type Cause struct {
-	// Field and Now are those of the edits, "" where there are none.
+	// Field and Current are the field to edit and its value. They are empty if no fix is known.
 	Field, Now string
-	// Behind is that of the findings.
+	// Precondition is the Precondition that the findings share.
 	Behind string
-	// Findings are there once for each situation and Rollout, the worst first.
+	// Findings has one entry per rule and workload, worst first.
 	Findings []Finding
 }
 
-// Causes groups findings, the worst first.
+// GroupByCause groups findings by cause, worst first.
 func Causes(findings []Finding) []Cause {
 	type key struct{ field, now, behind, situation, kind string }
 	number := map[key]int{}
@@ -43,8 +43,8 @@ func Causes(findings []Finding) []Cause {
 	return out
 }
 
-// Severity orders findings: how many times as much as it may be the worst guard is, or the
-// percentage of what may not be at all. An end is none of either.
+// Severity returns the highest ratio of a guard's worst value to its limit, or the raw value if the
+// limit is 0. A BadOutcome has severity 0.
 func (f Finding) Severity() float64 {
 	worst := 0.0
 	for _, h := range f.Harms {
@@ -57,16 +57,16 @@ func (f Finding) Severity() float64 {
 	return worst
 }
 
-// Count is something with how many Rollouts have it.
+// WorkloadCount is the number of workloads that share a value, such as a location or a fix.
 type Count struct {
 	Of       string
 	Rollouts int
 }
 
-// Places are the lines that decide.
+// Locations returns the lines to fix, each with its number of workloads.
 func (c Cause) Places() []Count { return c.tally(func(f Finding) string { return f.Decided.String() }) }
 
-// Edits are what heals.
+// Edits returns the suggested fixes, each with its number of workloads.
 func (c Cause) Edits() []Count {
 	return c.tally(func(f Finding) string {
 		if f.Edit == nil {
@@ -76,7 +76,7 @@ func (c Cause) Edits() []Count {
 	})
 }
 
-// tally counts Rollouts by something of their findings, the most first.
+// tally counts workloads by a property of their findings, in descending order.
 func (c Cause) tally(of func(Finding) string) []Count {
 	type pair struct {
 		rollout Rollout
@@ -102,13 +102,13 @@ func (c Cause) tally(of func(Finding) string) []Count {
 	return out
 }
 
-// Rollouts is how many have one of the findings.
+// NumWorkloads returns the number of affected workloads.
 func (c Cause) Rollouts() int { return c.tally(func(Finding) string { return "" })[0].Rollouts }
 
-// Kind is what those are.
+// Kind returns the Kubernetes kind of the affected workloads.
 func (c Cause) Kind() string { return cmp.Or(c.Findings[0].Kind, "Rollout") }
 
-// Situations are the worst findings of each situation.
+// WorstPerRule returns the worst finding of each rule.
 func (c Cause) Situations() []Finding {
 	seen := map[string]bool{}
 	var out []Finding
@@ -121,7 +121,7 @@ func (c Cause) Situations() []Finding {
 	return out
 }
 
-// Proof is the worst finding that can be proven, nil if none can.
+// Reproducible returns the worst finding that has a command to reproduce it, or nil.
 func (c Cause) Proof() *Finding {
 	for i := range c.Findings {
 		if len(c.Findings[i].Run) > 0 {

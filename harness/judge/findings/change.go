@@ -2,46 +2,46 @@ package findings
 
 import "slices"
 
-// Change is how a report differs from that of another state of the fleet, or of another
-// version of the controller.
+// ReportDiff is the difference between two reports, for two revisions of the manifests or two
+// controller versions.
 type Change struct {
-	// From and To name both.
+	// From and To name the old and the new revision or version.
 	From string `json:"from"`
 	To   string `json:"to"`
-	// Come are findings that are new or worse, Gone those that are not there any more.
+	// Added lists the new or worse findings, and Resolved those that no longer occur.
 	Come []Finding `json:"come"`
 	Gone []Finding `json:"gone"`
-	// Edited are Rollouts that were changed.
+	// Edited lists the Rollouts whose manifests changed.
 	Edited []Edited `json:"edited,omitempty"`
-	// Touched are Rollouts that the change of the version does something to by itself.
+	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
 	Touched []Touched `json:"touched,omitempty"`
 }
 
-// Edited are Rollouts that differ in the same from what they were.
+// EditedRollouts is a group of Rollouts with identical manifest changes.
 type Edited struct {
 	Rollouts []Rollout `json:"rollouts"`
 	Fields   []Field   `json:"fields"`
-	// Matters: a situation goes otherwise.
+	// AffectsFindings reports whether the edit changes the result of any rule.
 	Matters bool `json:"matters"`
 }
 
-// Field is one with both values, "" where it is not there.
+// FieldChange holds the old and new value of a field. An absent value is "".
 type Field struct {
 	Path string `json:"path"`
 	Was  string `json:"was"`
 	Is   string `json:"is"`
 }
 
-// Touched are Rollouts that another version of the controller changes by itself.
+// UpgradeEffect is a change that a controller upgrade makes to a group of unedited Rollouts.
 type Touched struct {
 	Rollouts []Rollout `json:"rollouts"`
 	Effect   string    `json:"effect"`
 	Why      string    `json:"why"`
-	// Disturbs: pods or traffic move.
+	// Disruptive reports whether pods are replaced or traffic shifts.
 	Disturbs bool `json:"disturbs"`
 }
 
-// Disturbed is how many Rollouts lose pods or traffic by the change of the version alone.
+// NumDisrupted returns the number of Rollouts whose pods or traffic the upgrade disrupts.
 func (c *Change) Disturbed() (rollouts int) {
 	for _, t := range c.Touched {
 		if t.Disturbs {
@@ -51,7 +51,7 @@ func (c *Change) Disturbed() (rollouts int) {
 	return rollouts
 }
 
-// key tells findings of one report apart. Lines move.
+// key identifies a finding across reports. It omits the line number, because lines move.
 type key struct{ situation, rollout, file, end string }
 
 func (f Finding) key() key {
@@ -62,7 +62,7 @@ func (f Finding) key() key {
 	return k
 }
 
-// New are the findings that others do not have, or not as bad.
+// NewOrWorse returns the findings that are absent from others or less severe there.
 func New(findings, others []Finding) []Finding {
 	worst := map[key]float64{}
 	for _, f := range others {
@@ -74,16 +74,16 @@ func New(findings, others []Finding) []Finding {
 	})
 }
 
-// Compare says what became of the findings of another report.
+// Compare sets r.Change to the difference between the older report was and r.
 func (r *Report) Compare(was *Report, from, to string) {
 	now, then := slices.Concat(r.Findings, r.Accepted), slices.Concat(was.Findings, was.Accepted)
 	r.Change = &Change{From: from, To: to, Come: New(r.Findings, then), Gone: New(then, now)}
-	r.Change.Gone = slices.DeleteFunc(r.Change.Gone, func(f Finding) bool { // it is only milder now
+	r.Change.Gone = slices.DeleteFunc(r.Change.Gone, func(f Finding) bool { // a finding that only became milder is not resolved
 		return slices.ContainsFunc(now, func(other Finding) bool { return other.key() == f.key() })
 	})
 }
 
-// AcceptKnown sets the findings apart that others have too, and not milder.
+// AcceptKnown accepts the findings that others contains with at least the same severity.
 func (r *Report) AcceptKnown(others []Finding, reason string) {
 	fresh := map[key]bool{}
 	for _, f := range New(r.Findings, others) {

@@ -1,5 +1,5 @@
-// Package findings is what a check of a fleet says: which Rollouts a situation harms, how
-// much, where that is decided and what would mend it.
+// Package findings defines the results of "reckon check": which workloads violate a rule, by how
+// much, which line causes it, and how to fix it.
 package findings
 
 import (
@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Place is a line of a file, from 1.
+// Location is a line in a file. Lines are numbered from 1.
 type Place struct {
 	File string `json:"file"`
 	Line int    `json:"line"`
@@ -16,41 +16,42 @@ type Place struct {
 
 func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 
-// Finding is a Rollout that a situation harms.
+// Finding reports that one workload violates one rule.
 type Finding struct {
-	// Situation is its id, and When the sentence that tells it.
+	// Rule is the rule's ID, and When describes the event that the rule simulates.
 	Situation string `json:"situation"`
 	When      string `json:"when"`
-	// Kind is that of a workload which is no Rollout.
+	// Kind is the workload's kind. It is empty for a Rollout.
 	Kind string `json:"kind,omitempty"`
-	// Rollout is "namespace/name", behind the Kind if there is one.
+	// Rollout is the workload's "namespace/name", prefixed with Kind if that is set.
 	Rollout  string `json:"rollout"`
 	Manifest Place  `json:"manifest"`
 	Harms    []Harm `json:"harms"`
-	// Replicas is at how many they come.
+	// Replicas is the replica count at which the violations occur.
 	Replicas int `json:"replicas,omitempty"`
-	// SafeTo is up to how many replicas, counted from one, none comes.
+	// MaxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
 	SafeTo int `json:"safeUpToReplicas"`
-	// Edit is the smallest that heals it, nil if none is known.
+	// Edit is the smallest fix, or nil if none is known.
 	Edit *Edit `json:"edit,omitempty"`
-	// Decided is the line to edit, or else the manifest's; Shared says that other releases
-	// have it from there too.
+	// FixLocation is the line to edit, or the start of the manifest if no fix is known. Shared
+	// reports that other releases inherit the same line.
 	Decided Place `json:"decided"`
 	Shared  bool  `json:"shared,omitempty"`
-	// Run are the arguments of the reckon that proves it on the real controller.
+	// ReproduceArgs are the reckon arguments that reproduce the finding on the real controller.
 	Run []string `json:"run,omitempty"`
-	// Behind is what somebody has to do first: the finding breaks nothing yet.
+	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
+	// not affected yet.
 	Behind string `json:"behind,omitempty"`
-	// Accepted is the reason why somebody lives with it.
+	// AcceptReason is the user's reason for accepting the finding.
 	Accepted string `json:"accepted,omitempty"`
-	// Accepts is the Rollout's Annotation.
+	// AcceptAnnotation is the value of the workload's reckon.dev/accept annotation.
 	Accepts string `json:"-"`
 }
 
-// Command is the reckon that proves it, as a shell takes it; "" if there is none.
+// Command returns the shell command that reproduces the finding, or "" if there is none.
 func (f Finding) Command() string { return strings.Join(f.Words(), " ") }
 
-// Words are those of the command, each quoted if need be.
+// CommandWords returns the words of Command, quoted where needed.
 func (f Finding) Words() []string {
 	var out []string
 	for i, word := range f.Run {
@@ -85,16 +86,16 @@ func shellQuote(word string) string {
 // unprintable matches control characters, invalid UTF-8 and the markers of CI commands.
 var unprintable = regexp.MustCompile(`[\p{Cc}\p{Cf}\x{FFFD}]|::|##`)
 
-// plain is a word that means the same to a shell with and without quotes.
+// plain matches a word that needs no shell quoting.
 var plain = regexp.MustCompile(`^[A-Za-z0-9_./:=@%+,-][A-Za-z0-9_./:=@%+,#-]*$`)
 
-// Harm is a guard above its limit, or else an end that nobody wants.
+// Violation is either a guard above its limit or a bad final state (BadOutcome).
 type Harm struct {
 	Guard string  `json:"guard,omitempty"`
 	Worst float64 `json:"worst,omitempty"`
 	Limit float64 `json:"limit,omitempty"`
 	End   string  `json:"end,omitempty"`
-	// Claim is what shows the end in a run: "final-promoted is 0".
+	// Claim is the claim value that shows BadOutcome in a run: "final-promoted is 0".
 	Claim string `json:"claim,omitempty"`
 }
 
@@ -108,13 +109,13 @@ func (h Harm) String() string {
 	return fmt.Sprintf("%s %.4g, limit %.4g", h.Guard, h.Worst, h.Limit)
 }
 
-// Edit is a change of one field of a manifest.
+// Edit is a suggested change to one field of a manifest.
 type Edit struct {
-	// Field is such as "spec.strategy.canary.steps", Now what it has.
+	// Field is a path such as "spec.strategy.canary.steps", and Current is its value.
 	Field string `json:"field"`
 	Now   string `json:"now"`
-	// At is the part of the field that is wrong: "spec.strategy.canary.steps[2]".
+	// ExactField is the offending element of Field: "spec.strategy.canary.steps[2]".
 	At string `json:"at"`
-	// Do is what to do.
+	// Instruction describes the change to the user.
 	Do string `json:"do"`
 }

@@ -2,34 +2,33 @@ package findings
 
 import "slices"
 
-// Report is what was asked, and what was found.
+// Report lists the workloads that were checked and the findings about them.
 type Report struct {
-	// Version is that of Argo Rollouts.
+	// Version is the Argo Rollouts version.
 	Version string `json:"version"`
-	// Rollouts are all that there are.
+	// Rollouts lists all Rollouts in the manifests.
 	Rollouts []Rollout `json:"rollouts"`
-	// Workloads are all Deployments and StatefulSets.
+	// Workloads lists all Deployments and StatefulSets.
 	Workloads []Rollout `json:"workloads,omitempty"`
-	// Findings are Rollouts that are harmed, and what could not be checked.
+	// Findings lists the violations and the objects that could not be checked.
 	Findings []Finding `json:"findings"`
-	// Accepted are those with which somebody lives.
+	// Accepted lists the findings that the user has accepted.
 	Accepted []Finding `json:"accepted,omitempty"`
-	// Aside are findings that fail nothing: those that wait behind an edit which somebody may
-	// make, and those that come of the controller or the situation itself, as no edit of the
-	// Rollout mends them.
+	// Advisories are findings that do not fail the check. They either have a Precondition or cannot
+	// be fixed by editing the workload.
 	Aside []Finding `json:"aside,omitempty"`
-	// Unasked are questions that scenarios do not take of some Rollouts.
+	// Skipped lists the rules whose scenarios do not support some Rollouts.
 	Unasked []Unasked `json:"unasked,omitempty"`
-	// Guards say what the numbers of those that are broken are.
+	// Guards describes what each violated guard measures, by guard ID.
 	Guards map[string]string `json:"guards,omitempty"`
-	// Notes are what a reader must know beside.
+	// Notes are additional remarks for the reader.
 	Notes []string `json:"notes,omitempty"`
 	// Caveats are the Notes that limit the verdict, such as a version that no model covers. The
-	// formats for CI show only these. Place is zero if a caveat applies to the whole check.
+	// formats for CI show only these. Location is zero if a caveat applies to the whole check.
 	Caveats []Warning `json:"-"`
 	// Warnings are unknown and duplicated fields. They do not fail the check.
 	Warnings []Warning `json:"warnings,omitempty"`
-	// Change is what became of the findings of another state or version, nil if there is none.
+	// Change is the difference from another revision or version, or nil if none was compared.
 	Change *Change `json:"change,omitempty"`
 }
 
@@ -48,7 +47,7 @@ func (r *Report) AddCaveats(at Place, texts ...string) {
 	}
 }
 
-// AllNotes returns the warnings, each with its place, and then the notes.
+// AllNotes returns the warnings, each with its location, and then the notes.
 func (r *Report) AllNotes() []string {
 	var out []string
 	for _, w := range r.Warnings {
@@ -57,25 +56,25 @@ func (r *Report) AllNotes() []string {
 	return append(out, r.Notes...)
 }
 
-// Rollout is one that was checked.
+// WorkloadRef identifies a checked workload and its manifest.
 type Rollout struct {
 	Name     string `json:"name"`
 	Manifest Place  `json:"manifest"`
 }
 
-// Unasked is a situation that some Rollouts were not asked about.
+// SkippedRule is a rule that could not be evaluated for some Rollouts.
 type Unasked struct {
 	Situation string `json:"situation"`
 	When      string `json:"when"`
 	Rollouts  int    `json:"rollouts"`
-	// Why is the reason for one of them.
+	// Why gives the reason for one of those Rollouts.
 	Why string `json:"why"`
 }
 
-// Unchecked is the situation of findings about what nobody could ask anything of.
+// Unchecked is the rule ID of a finding about an object that could not be checked.
 const Unchecked = "unchecked"
 
-// Counts are how many Rollouts are harmed, and how much could not be checked.
+// Counts returns the number of unsafe workloads and of objects that could not be checked.
 func (r *Report) Counts() (unsafe, unchecked int) {
 	seen := map[Rollout]bool{}
 	for _, f := range r.Findings {
@@ -88,10 +87,10 @@ func (r *Report) Counts() (unsafe, unchecked int) {
 	return len(seen), unchecked
 }
 
-// Of is the Rollout.
+// Workload returns the workload that the finding is about.
 func (f Finding) Of() Rollout { return Rollout{f.Rollout, f.Manifest} }
 
-// Accept sets findings apart that there is a reason to live with, "" if there is none.
+// Accept moves each finding for which reason returns a non-empty string to r.Accepted.
 func (r *Report) Accept(reason func(Finding) string) {
 	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool {
 		if f.Accepted = reason(f); f.Accepted == "" {
@@ -102,7 +101,7 @@ func (r *Report) Accept(reason func(Finding) string) {
 	})
 }
 
-// Failing are the findings that count: beside another state or version what is new.
+// Failing returns the findings that fail the check. After Compare, only new or worse ones do.
 func (r *Report) Failing() []Finding {
 	if r.Change != nil {
 		return r.Change.Come

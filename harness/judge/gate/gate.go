@@ -1,5 +1,5 @@
-// Package gate decides whether a new version of a component may take the place of
-// the old one, from what differs between runs of both. It is pure.
+// Package gate decides whether a component upgrade is safe, based on the differences between runs
+// of the old and the new version. It does no I/O.
 package gate
 
 import (
@@ -15,24 +15,24 @@ import (
 // Format names the schema of a gate's decision as JSON.
 const Format = "reckon/gate/v1"
 
-// Class is what became of one cell.
+// Class is the effect of the upgrade on one cell.
 type Class string
 
-// The classes, the worst first.
+// The classes, from worst to best.
 const (
-	// Unknown: something changed that no model predicts, or not as it predicts.
+	// UnpredictedChange means that behaviour changed in a way that the models do not predict.
 	Unknown Class = "changed, unknown"
-	// Worse: a guard is broken on the new side, and its worst value is worse.
+	// GuardRegression means that the new version breaks a guard, with a worse value than before.
 	Worse Class = "guard got worse"
-	// Unsettled: the runs do not tell, because they disagree, or there are none.
+	// Inconclusive means that the runs disagree or are missing.
 	Unsettled Class = "inconclusive"
-	// Known: what changed is what the models of both versions predict.
+	// PredictedChange means that behaviour changed as the models of both versions predict.
 	Known Class = "changed, known"
-	// Unchanged: nothing differs.
+	// Unchanged means that both versions behaved the same.
 	Unchanged Class = "unchanged"
 )
 
-// Decision is the gate's answer.
+// Decision is the result of gating one upgrade.
 type Decision struct {
 	Format    string `json:"format"`
 	Component string `json:"component"`
@@ -43,34 +43,33 @@ type Decision struct {
 	Cells   []Cell        `json:"cells"`
 	// Notes name the versions that the models do not cover.
 	Notes []string `json:"notes,omitempty"`
-	// Comparison is what the classes rest on. Its cells are those of Cells which have
-	// a pair, in order.
+	// Comparison holds the underlying differences. Its cells correspond, in order, to the paired
+	// entries of Cells.
 	Comparison compare.Comparison `json:"comparison"`
 }
 
-// Cell is one cell with its class.
+// CellResult is the classification of one cell.
 type Cell struct {
 	compare.Name
 	Class   Class    `json:"class"`
 	Reasons []string `json:"reasons,omitempty"`
-	// Repeat is how many repetitions on each side would tell what is inconclusive, as
-	// far as these let guess; 0 where no number would, or nothing is.
+	// RepetitionsNeeded estimates how many runs per side would settle an inconclusive cell. It is 0
+	// if the cell is conclusive or more runs would not help.
 	Repeat int `json:"repeat,omitempty"`
-	// Details are what the claims of a run without a pair found, such as what became of
-	// each object.
+	// Details holds the claim tables of an unpaired run, such as the outcome for each object.
 	Details []judge.Table `json:"details,omitempty"`
-	// Pair is its index in the comparison, -1 for what has no pair.
+	// PairIndex is the cell's index in Decision.Comparison, or -1 if it is unpaired.
 	Pair int `json:"pair"`
-	// Verdicts are those of the runs with the new version.
+	// Verdicts holds the verdicts of the runs with the new version.
 	Verdicts []judge.Verdict `json:"-"`
 }
 
-// Fails says whether a class keeps the new version out.
+// Fails reports whether the class blocks the upgrade.
 func (c Class) Fails() bool { return c == Unknown || c == Worse }
 
-// Decide classes every cell of a comparison, the old version on side A. Swaps are the
-// verdicts of runs in which the one version took the place of the other: they have no
-// pair, and say by themselves whether anything happened that no model predicts.
+// Decide classifies every cell of a comparison that has the old version on side A. swaps are the
+// verdicts of runs that upgraded the component in place. Those are unpaired and are classified by
+// their own verdicts.
 func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verdict) Decision {
 	d := Decision{Format: Format, Component: component, Old: from, New: to, Comparison: c, Cells: []Cell{}}
 	for i, cell := range c.Cells {
@@ -91,7 +90,8 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 	return d
 }
 
-// outcome: what fails outranks what is not told. A gate without cells has told nothing.
+// outcome combines the cells' classes. A failure takes precedence over an inconclusive cell, and a
+// gate without cells is inconclusive.
 func outcome(cells []Cell) judge.Outcome {
 	has := func(which func(Class) bool) bool {
 		return slices.ContainsFunc(cells, func(c Cell) bool { return which(c.Class) })
@@ -105,7 +105,7 @@ func outcome(cells []Cell) judge.Outcome {
 	return judge.Pass
 }
 
-// swap classes a run in which the version was replaced, by its own verdict.
+// classifyUpgrade classifies an in-place upgrade run by its verdict.
 func swap(v judge.Verdict) Cell {
 	out := Cell{Name: compare.Name{Scenario: v.Scenario, Cell: v.Cell, Provider: v.Cluster.Provider}, Class: Unchanged, Reasons: v.Reasons, Pair: -1, Verdicts: []judge.Verdict{v}}
 	switch v.Outcome {
@@ -131,13 +131,13 @@ func swap(v judge.Verdict) Cell {
 		}
 	}
 	out.Reasons = withFound(out.Reasons, found)
-	// What became of objects comes before a bare list, such as of what could not be read.
+	// Put per-object tables before plain lists, such as the list of unreadable objects.
 	slices.SortStableFunc(out.Details, func(a, b judge.Table) int { return len(b.Head) - len(a.Head) })
 	return out
 }
 
-// withFound puts what became of the objects in sum to the first reason, of which a table
-// shows no other: a class alone does not say how many were tested.
+// mergeSummaries appends the claims' summaries to the first reason. The report's table shows only
+// that reason, and the class alone does not show how many objects were tested.
 func withFound(reasons, found []string) []string {
 	if len(reasons) > 0 {
 		found = append([]string{reasons[0]}, found...)
@@ -149,7 +149,7 @@ func withFound(reasons, found []string) []string {
 	return append([]string{strings.Join(found, "; ")}, reasons...)
 }
 
-// class is that of a pair: of its differences, of what makes it unsure, else none.
+// classifyPair classifies a pair of cells by its differences and its unreliable results.
 func class(i int, c compare.Cell, alpha float64) Cell {
 	out := Cell{Name: c.Name, Class: Unchanged, Pair: i, Verdicts: c.B.Verdicts}
 	if c.Missing != "" {
@@ -175,7 +175,7 @@ func class(i int, c compare.Cell, alpha float64) Cell {
 	return out
 }
 
-// order of the classes, the worst first.
+// order returns the classes from worst to best.
 func order() []Class { return []Class{Unknown, Worse, Unsettled, Known, Unchanged} }
 
 func (c *Cell) worst(other Class) {
@@ -184,9 +184,9 @@ func (c *Cell) worst(other Class) {
 	}
 }
 
-// of is the class that one difference alone would give its cell. How long things take
-// is the machine's affair too: it is told and decides nothing. So is a guard whose
-// worst value is safe; that it changed is a change like any other.
+// classifyDifference returns the class that d alone would give its cell. Durations depend on the
+// host, so they are reported but do not affect the class. A guard that changed but is still safe is
+// treated like any other change.
 func of(d compare.Difference) Class {
 	switch {
 	case d.Timing():
@@ -199,7 +199,7 @@ func of(d compare.Difference) Class {
 	return Known
 }
 
-// why tells a difference that fails in one line.
+// describeFailure describes a blocking difference in one line.
 func why(d compare.Difference) string {
 	text := fmt.Sprintf("%s %s: %s with the old version, %s with the new one", d.Kind, d.Of, d.A.Observed, d.B.Observed)
 	switch {
@@ -213,12 +213,12 @@ func why(d compare.Difference) string {
 	return text + ", which no model predicts"
 }
 
-// repeat is how many repetitions would tell what varies.
+// repetitionsNeeded estimates how many runs per side would settle a varying result.
 func repeat(v compare.Varied, c compare.Cell, alpha float64) int {
 	if v.Held != nil {
 		return stats.EnoughFor(v.Held[0].K, v.Held[0].N, v.Held[1].K, v.Held[1].N, alpha)
 	}
-	flawed := 0 // to be run again
+	flawed := 0 // these runs must be repeated
 	for _, side := range []compare.Side{c.A, c.B} {
 		flawed = max(flawed, side.Outcomes[judge.Invalid]+side.Outcomes[judge.Undecided])
 	}

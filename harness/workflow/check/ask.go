@@ -18,16 +18,16 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// answer is what a situation does to a specimen of some size. Refused is why its scenario
-// does not take it.
+// evaluation is the result of one rule for one spec and replica count. unsupported is set if the
+// rule's scenario rejects the input.
 type answer struct {
 	harms   []findings.Harm
 	refused error
-	// replicas is the size that was asked about: the most that the scenario takes, or less.
+	// replicas is the evaluated replica count, capped at the scenario's maximum.
 	replicas int
 }
 
-// worse says whether there is a harm that another answer has not, or not as much of.
+// worse reports whether a has a violation that is absent from than or milder there.
 func (a answer) worse(than answer) bool {
 	return slices.ContainsFunc(a.harms, func(h findings.Harm) bool {
 		return !slices.ContainsFunc(than.harms, func(other findings.Harm) bool {
@@ -36,13 +36,13 @@ func (a answer) worse(than answer) bool {
 	})
 }
 
-// asker asks the model of a version, and each question once.
+// evaluator evaluates rules against the model of one Argo Rollouts version and caches the results.
 type asker struct {
 	version            string
 	questions, answers sync.Map
 }
 
-// once calls a function for a key of a map, for whoever comes first.
+// once returns the cached result for key, calling do at most once even under concurrency.
 func once[T any](m *sync.Map, key string, do func() T) T {
 	first, _ := m.LoadOrStore(key, sync.OnceValue(do))
 	return first.(func() T)()
@@ -52,23 +52,23 @@ func (a *asker) ask(s *Situation, of *specimen, replicas int) answer {
 	return once(&a.answers, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() answer { return a.question(s, of).answer(a.version, replicas) })
 }
 
-// errNotThere: the Rollout has nothing that the situation is about.
+// errNotApplicable means that the Rollout does not use the feature that the rule tests.
 var errNotThere = errors.New("the Rollout has nothing that this is about")
 
-// A question is a situation of a specimen, whatever size it has.
+// query is a rule bound to a spec, for any replica count.
 type question struct {
 	*Situation
 	scenario scenario.Scenario
 	params   any
-	// sets are the parameters of the situation, NAME=VALUE. Those that depend on the size are
-	// not in params yet.
+	// sets are the rule's parameters as NAME=VALUE. Those that depend on the replica count are not
+	// yet applied to params.
 	sets []string
-	// most is the greatest size that the scenario takes.
+	// maxReplicas is the highest replica count that the scenario supports.
 	most int
 	err  error
 }
 
-// question lets the specimen set the parameters that the situation does not.
+// queryFor builds a query. The spec supplies the parameters that the rule does not set.
 func (a *asker) question(s *Situation, of *specimen) question {
 	return once(&a.questions, s.ID+" "+of.key, func() question {
 		out := question{Situation: s}
@@ -114,7 +114,7 @@ func (q *question) read(of *specimen) (err error) {
 	return err
 }
 
-// sized are the parameters of a size, and what the situation sets of them.
+// paramsFor returns the scenario's parameters and the rule's settings for a replica count.
 func (q question) sized(replicas int) (params any, sets []string, err error) {
 	if q.err != nil {
 		return nil, nil, q.err
@@ -129,7 +129,7 @@ func (q question) sized(replicas int) (params any, sets []string, err error) {
 	return params, sets, err
 }
 
-// with sets a parameter, NAME=VALUE.
+// withParam returns params with one NAME=VALUE setting applied.
 func with(params any, set string) (any, error) {
 	name, value, _ := strings.Cut(set, "=")
 	doc, err := strictyaml.ParseValue(set, name, value)
@@ -143,7 +143,7 @@ func with(params any, set string) (any, error) {
 	return scenario.With(params, name, raw)
 }
 
-// answer asks about a size.
+// evaluate runs the scenario's prediction for a replica count.
 func (q question) answer(version string, replicas int) answer {
 	replicas = min(replicas, q.most)
 	params, _, err := q.sized(replicas)
@@ -157,15 +157,15 @@ func (q question) answer(version string, replicas int) answer {
 	return answer{harms: q.harms(p, replicas), replicas: replicas}
 }
 
-// kubernetes is the release that is asked about its own workloads.
+// kubernetesVersion is the release whose model is used for Deployments and StatefulSets.
 var kubernetes = toolchain.ByName(scenario.Kubernetes).Default
 
-// input is a question to a version of Argo Rollouts.
+// input returns the scenario input for a version of Argo Rollouts.
 func input(params any, version string) scenario.Input {
 	return scenario.Input{Params: params, Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetes}, On: cluster.Offered(cluster.Embedded)}
 }
 
-// harms are those of a prediction.
+// violations returns the guards and final values that a prediction violates.
 func (s *Situation) harms(p judge.Prediction, replicas int) []findings.Harm {
 	var out []findings.Harm
 	for _, g := range p.Guards {

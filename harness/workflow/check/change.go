@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 )
 
-// Touched are the Rollouts of a fleet that another version of the controller changes by
-// taking over, those together that it does the same to.
+// UpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
+// effect.
 func Touched(f *manifest.Fleet, from, to string) []findings.Touched {
 	var out []findings.Touched
 	for _, t := range upgradenoop.Touches(f, from, to) {
@@ -30,8 +30,8 @@ func Touched(f *manifest.Fleet, from, to string) []findings.Touched {
 	return out
 }
 
-// Edited are the Rollouts that differ between two states of a fleet, those together that
-// differ in the same. The reports say whether it matters.
+// EditedRollouts returns the Rollouts that differ between two revisions of the manifests, grouped
+// by identical changes. It uses the reports to decide whether a change affects the findings.
 func Edited(was, is *manifest.Fleet, before, after *findings.Report) []findings.Edited {
 	then, now := byPlace(was), byPlace(is)
 	all := maps.Clone(then)
@@ -58,7 +58,7 @@ func rolloutOf(o manifest.Object) findings.Rollout {
 	return findings.Rollout{Name: nameOf(o), Manifest: findings.Place{File: o.File, Line: o.Line}}
 }
 
-// byPlace are the Rollouts of a fleet by name and file.
+// byNameAndFile indexes the Rollouts by name and file.
 func byPlace(f *manifest.Fleet) map[string]manifest.Object {
 	out := map[string]manifest.Object{}
 	for _, ro := range slices.Concat(f.Rollouts, f.Twins) {
@@ -67,7 +67,7 @@ func byPlace(f *manifest.Fleet) map[string]manifest.Object {
 	return out
 }
 
-// outcomes are what situations do to each Rollout, as texts.
+// outcomes returns each Rollout's findings as comparable text.
 func outcomes(r *findings.Report) map[string]string {
 	out := map[string]string{}
 	for _, f := range slices.Concat(r.Findings, r.Accepted, r.Aside) {
@@ -76,7 +76,7 @@ func outcomes(r *findings.Report) map[string]string {
 	return out
 }
 
-// differences are those of a Rollout, one of which may not be there.
+// differences returns the changed fields of a Rollout, which may exist in only one revision.
 func differences(was, is *manifest.Fleet, then, now manifest.Object) []findings.Field {
 	switch {
 	case then.Unstructured == nil:
@@ -98,7 +98,7 @@ func bounds(f *manifest.Fleet, ro manifest.Object) string {
 	return ""
 }
 
-// differ compares mappings field by field, and anything else as a whole.
+// diffValues compares maps field by field, and other values as a whole.
 func differ(path []string, was, is any) []findings.Field {
 	then, both := was.(map[string]any)
 	now, mapping := is.(map[string]any)
@@ -117,7 +117,7 @@ func differ(path []string, was, is any) []findings.Field {
 	return out
 }
 
-// written is a value in a few words, "" for none.
+// formatValue returns a short form of v, or "" for nil.
 func written(v any) string {
 	if v == nil {
 		return ""

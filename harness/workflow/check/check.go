@@ -1,6 +1,7 @@
-// Package check asks of every Rollout of a fleet what situations do to it, and finds what
-// would mend it. It has no rules of its own: the scenarios' predictions answer, so that a
-// check and a drill cannot disagree.
+// Package check implements "reckon check". It predicts how each workload in a set of manifests
+// behaves in events such as a rollback or a node drain, and searches for the smallest fix of each
+// violation. Rules are evaluated by the scenarios' own predictions, so a check and a drill cannot
+// disagree.
 package check
 
 import (
@@ -16,27 +17,27 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 )
 
-// Options are what is asked.
+// Options configures a check.
 type Options struct {
-	// Version is that of Argo Rollouts.
+	// Version is the Argo Rollouts version.
 	Version string
-	// Deep is for how long scripts are searched, beside the situations.
+	// SearchTime is how long to search for harmful scripts, in addition to the fixed rules.
 	Deep time.Duration
-	// Origin finds the text that decides a field of an object, such as "spec.replicas".
+	// Origin returns the source line that sets a field of an object, such as "spec.replicas".
 	Origin func(o manifest.Object, field string) render.Origin
 }
 
-// member is a Rollout of the fleet.
+// rolloutEntry is one Rollout to check.
 type member struct {
 	manifest.Object
 	*specimen
-	// least and most are the replicas that it may have.
+	// minReplicas and maxReplicas are its HPA's bounds, or both equal spec.replicas.
 	least, most int
-	// flaw is why nothing can be asked of it, "" if something can.
+	// problem explains why the Rollout cannot be checked. It is empty otherwise.
 	flaw string
 }
 
-// Run checks a fleet.
+// Run checks all workloads in the manifests.
 func Run(f *manifest.Fleet, o Options) *findings.Report {
 	all := slices.Concat(f.Rollouts, f.Twins)
 	members := make([]member, len(all))
@@ -50,7 +51,7 @@ func Run(f *manifest.Fleet, o Options) *findings.Report {
 	return report(f, o, a, kins)
 }
 
-// memberOf reads a Rollout.
+// readRollout normalizes a Rollout and determines its replica range.
 func memberOf(f *manifest.Fleet, ro manifest.Object) member {
 	out := member{Object: ro, flaw: ro.Flaw}
 	if ro.Flaw != "" {
@@ -68,7 +69,7 @@ func memberOf(f *manifest.Fleet, ro manifest.Object) member {
 	return out
 }
 
-// kin are Rollouts with one specimen, or without any.
+// specGroup holds the Rollouts that have the same normalized spec, or the same problem.
 type kin struct {
 	*specimen
 	members []member
@@ -76,7 +77,7 @@ type kin struct {
 	studies []study
 }
 
-// flaw is why the model does not know them, "" if it does.
+// validationProblem explains why the model rejects the group's spec, or returns "".
 func (k *kin) flaw() string {
 	if k.specimen == nil {
 		return ""
@@ -87,8 +88,8 @@ func (k *kin) flaw() string {
 	return ""
 }
 
-// unanswered is why no situation could be asked of a size, "" if one could: no finding is no
-// good news then.
+// unsupportedReason explains why no rule could be evaluated for a replica count, or returns "" if
+// one could. In the first case, the absence of findings does not mean that the Rollout is safe.
 func (k *kin) unanswered(replicas int) string {
 	var why error
 	for _, s := range k.studies {
@@ -103,7 +104,7 @@ func (k *kin) unanswered(replicas int) string {
 	return why.Error()
 }
 
-// group puts equal Rollouts together.
+// group groups Rollouts by normalized spec.
 func group(members []member) []*kin {
 	var out []*kin
 	of := map[string]*kin{}
@@ -131,12 +132,12 @@ func group(members []member) []*kin {
 	return out
 }
 
-// each calls a function for all of n indices, on all processors.
+// parallelFor calls do for each index below n, using all CPUs.
 func each(n int, do func(i int)) {
 	var all errgroup.Group
 	all.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {
 		all.Go(func() error { do(i); return nil })
 	}
-	_ = all.Wait() // none returns an error
+	_ = all.Wait() // no goroutine returns an error
 }

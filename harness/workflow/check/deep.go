@@ -13,13 +13,13 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
-// searched begins the situations of what a search finds: "search-stuck".
+// searchRulePrefix starts the rule IDs of findings from the search, such as "search-stuck".
 const searched = "search-"
 
-// deepest is the most moves of a script: nobody fears longer ones.
+// maxSearchMoves limits the length of searched scripts. Longer ones are unrealistic.
 const deepest = 6
 
-// A dive is the search on one specimen, at one size.
+// searchJob is the search for one spec at one replica count.
 type dive struct {
 	*specimen
 	replicas int
@@ -27,8 +27,8 @@ type dive struct {
 	answer   rolloutsearch.Answer
 }
 
-// deepen adds what searches find within a time. All go equally far, so that what is found of a
-// Rollout does not hang on its place in the fleet.
+// addSearchFindings adds what the search finds within SearchTime. All jobs reach the same depth, so
+// a Rollout's findings do not depend on its position in the manifests.
 func (w *writer) deepen(kins []*kin, to *findings.Report) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.Deep)
 	defer cancel()
@@ -45,7 +45,7 @@ func (w *writer) deepen(kins []*kin, to *findings.Report) {
 		told := map[string]bool{}
 		for _, f := range d.answer.Faults {
 			for _, wrong := range f.Wrong {
-				if !told[wrong.What] { // by a script that is no longer
+				if !told[wrong.What] { // report each problem once, with its shortest script
 					told[wrong.What], f.Wrong = true, []rolloutsearch.Wrong{wrong}
 					w.surface(d, f, to)
 				}
@@ -54,7 +54,7 @@ func (w *writer) deepen(kins []*kin, to *findings.Report) {
 	}
 }
 
-// dives are at the most replicas of each Rollout, as far as a proof has them all.
+// searchJobs returns one job per spec and maximum replica count, capped at maxReproduceReplicas.
 func (w *writer) dives(kins []*kin) []*dive {
 	var out []*dive
 	for _, k := range kins {
@@ -74,7 +74,7 @@ func (w *writer) dives(kins []*kin) []*dive {
 	return out
 }
 
-// scripted is the situation of a script.
+// scriptRule returns a rule that runs the script.
 func scripted(script rollout.Script) *Situation {
 	var moves []string
 	for _, m := range script {
@@ -84,7 +84,7 @@ func scripted(script rollout.Script) *Situation {
 	return &Situation{ID: searched + text, When: "this happens to it: " + text, Scenario: rollout.Scenario{}.Name(), Set: []string{"script=[" + text + "]"}}
 }
 
-// playable is a specimen as a search takes it, nil where the scenario does not.
+// searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
 func (a *asker) playable(of *specimen, replicas int) *rolloutsearch.Rollout {
 	s := scripted(rollout.Script{{Word: rollout.Update}})
 	params, _, err := a.question(s, of).sized(replicas)
@@ -95,7 +95,7 @@ func (a *asker) playable(of *specimen, replicas int) *rolloutsearch.Rollout {
 	return &rolloutsearch.Rollout{Rules: rules, Spec: params.(*rollout.Params).Model(), Limits: rolloutsearch.Usual()}
 }
 
-// descend has all dives go so far, or none.
+// searchAll searches every job to the given depth. It keeps the results only if all jobs finish.
 func (a *asker) descend(ctx context.Context, dives []*dive, moves int) bool {
 	answers := make([]rolloutsearch.Answer, len(dives))
 	for i, d := range dives {
@@ -109,7 +109,7 @@ func (a *asker) descend(ctx context.Context, dives []*dive, moves int) bool {
 	return true
 }
 
-// surface makes findings of a fault.
+// addFault adds a finding for each Rollout of the job that has the fault.
 func (w *writer) surface(d *dive, f rolloutsearch.Fault, to *findings.Report) {
 	s, all := scripted(f.Script), edits(d.specimen, d.replicas)
 	heals := slices.IndexFunc(all, func(e edited) bool {
@@ -117,7 +117,7 @@ func (w *writer) surface(d *dive, f rolloutsearch.Fault, to *findings.Report) {
 		if then == nil || then.Has(&f) || w.worsens(d.specimen, e.specimen, d.replicas) {
 			return false
 		}
-		// Other steps may only have moved the moment.
+		// Search again, because different steps may only move the fault to another moment.
 		then.Limits = map[string]float64{f.Wrong[0].What: then.Limits[f.Wrong[0].What]}
 		return len(then.Search(context.Background(), min(f.Moves()+1, d.answer.Moves)).Faults) == 0
 	})

@@ -12,15 +12,15 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// edited is a specimen after an edit.
+// candidateFix is an edit together with the spec that results from it.
 type edited struct {
 	findings.Edit
 	*specimen
 }
 
-// edits are changes of a Rollout that may heal it, the smallest first: a feature that is
-// left out, weights that are, lower ones, and the window in which a rollback skips the
-// steps. Least is the fewest replicas that it may have.
+// candidateFixes returns edits that may fix a Rollout, smallest first: disabling a feature,
+// deleting weights, lowering weights, and deleting rollbackWindow. lower is the Rollout's minimum
+// replica count.
 func edits(of *specimen, least int) []edited {
 	var out []edited
 	if c := of.spec.Strategy.Canary; c != nil {
@@ -33,14 +33,14 @@ func edits(of *specimen, least int) []edited {
 	return out
 }
 
-// with is the specimen with a field changed that now has a value.
+// with returns the fix that applies change to a copy of the spec. now is the field's current value.
 func (of *specimen) with(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) edited {
 	spec := of.spec.DeepCopy()
 	change(spec)
 	return edited{findings.Edit{Field: field, At: field, Now: fmt.Sprint(now), Do: do}, newSpecimen(*spec)}
 }
 
-// and is an edit with a second one that was made after it.
+// and combines e with a second fix that was applied on top of it.
 func (e edited) and(second edited) edited {
 	e.Do += fmt.Sprintf(", and of %s %s: %s", second.Field, second.Now, second.Do)
 	return edited{e.Edit, second.specimen}
@@ -48,7 +48,7 @@ func (e edited) and(second edited) edited {
 
 const strategy = "spec.strategy.canary."
 
-// features are those that can be done without.
+// featureFixes returns the fixes that disable or reduce an optional canary feature.
 func features(of *specimen, c v1alpha1.CanaryStrategy, least int) []edited {
 	var out []edited
 	add := func(field string, now any, do string, change func(*v1alpha1.CanaryStrategy)) {
@@ -70,11 +70,11 @@ func features(of *specimen, c v1alpha1.CanaryStrategy, least int) []edited {
 	return out
 }
 
-// round are weights that people write.
+// commonWeights are the weights that users typically write.
 var round = []int32{75, 50, 25, 20, 10, 5, 2, 1}
 
-// weights leave out the last weights of the steps, one, two and so on, and then make the
-// first as low as need be and leave out all others.
+// weightFixes returns fixes that delete the last one, two or more setWeight steps, followed by
+// fixes that lower the first weight and delete all others.
 func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
 	var at []int
 	for i, step := range steps {
@@ -92,7 +92,7 @@ func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
 		out = append(out, e)
 	}
 	first := *steps[at[0]].SetWeight
-	for n := 1; n < len(at) || n == len(at) && first == 100; n++ { // somebody wants a canary of one weight
+	for n := 1; n < len(at) || n == len(at) && first == 100; n++ { // keep at least one canary weight
 		last := at[len(at)-n:]
 		add("delete "+weightsAt(steps, last), func(c *v1alpha1.CanaryStrategy) { c.Steps = without(c.Steps, last) })
 	}
@@ -111,7 +111,7 @@ func weights(of *specimen, steps []v1alpha1.CanaryStep) []edited {
 	return out
 }
 
-// without leaves out the steps of some numbers.
+// without returns the steps except those at the given indexes.
 func without(steps []v1alpha1.CanaryStep, numbers []int) []v1alpha1.CanaryStep {
 	left := []v1alpha1.CanaryStep{}
 	for i, step := range steps {
@@ -122,7 +122,7 @@ func without(steps []v1alpha1.CanaryStep, numbers []int) []v1alpha1.CanaryStep {
 	return left
 }
 
-// weightsAt names weights: "setWeight 50 and 100".
+// weightsAt describes the weights at the given indexes: "setWeight 50 and 100".
 func weightsAt(steps []v1alpha1.CanaryStep, numbers []int) string {
 	var out []string
 	for _, i := range numbers {
@@ -135,11 +135,11 @@ func weightsAt(steps []v1alpha1.CanaryStep, numbers []int) string {
 	return "setWeight " + strings.Join(out[:last], ", ") + " and " + out[last]
 }
 
-// short are steps as people write them down: [5, pause 10s, 100].
+// formatSteps formats steps in their short form: [5, pause 10s, 100].
 func short(steps []v1alpha1.CanaryStep) string {
 	raw, err := json.Marshal(steps)
 	if err != nil {
-		panic(err) // was read from JSON
+		panic(err) // the value was decoded from JSON
 	}
 	var out rolloutspec.Steps
 	if json.Unmarshal(raw, &out) != nil {

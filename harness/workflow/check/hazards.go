@@ -14,17 +14,17 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// A hazard is a situation of Kubernetes' own workloads. A scenario answers here too, and says
-// whether a remedy heals.
+// workloadRule is a rule about the built-in Kubernetes controllers. Its scenario also verifies
+// whether a remedy works.
 type hazard struct {
 	Situation
-	// asks says whether there is anything to ask about, and what brings it to a size that the
-	// scenario takes.
+	// applies reports whether the rule applies to a workload, and returns the settings that scale
+	// the workload to a size that the scenario supports.
 	asks     func(owned) (sets []string, is bool)
 	remedies []remedy
 }
 
-// A remedy is an edit of the field that a parameter comes from.
+// remedy is an edit of the manifest field that sets param.
 type remedy struct {
 	param, do string
 	set       []string
@@ -52,7 +52,8 @@ var hazards = []hazard{
 	},
 }
 
-// restart: pods that may all be unavailable go as one does.
+// restart applies to a Deployment that has one replica or allows all pods to be unavailable. Both
+// behave like a single replica.
 func (o owned) restart() ([]string, bool) {
 	if o.GetKind() != "Deployment" || o.number("replicas") == 1 {
 		return nil, o.GetKind() == "Deployment"
@@ -63,7 +64,8 @@ func (o owned) restart() ([]string, bool) {
 	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && least <= 0
 }
 
-// drain: a budget counts all pods that it selects. From a hundred on, percentages round alike.
+// drain applies to a workload with a PDB, which counts all pods that it selects. The count is
+// capped at 100, above which percentages round in the same way.
 func (o owned) drain() ([]string, bool) {
 	beyond := max(0, o.budgeted-100)
 	sets := []string{fmt.Sprint("replicas=", o.budgeted-beyond), fmt.Sprint("budgets=", min(2, o.number("budgets")))}
@@ -73,7 +75,8 @@ func (o owned) drain() ([]string, bool) {
 	return sets, o.Values["limit"] != nil
 }
 
-// apply: what counts is the share of the pods that is left.
+// apply applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
+// that remains matters, so large counts are scaled down.
 func (o owned) apply() (sets []string, is bool) {
 	const takes = 500
 	most := max(takes, o.number("maxReplicas"), o.number("replicas"))
@@ -85,11 +88,12 @@ func (o owned) apply() (sets []string, is bool) {
 
 const stopping = "stop"
 
-// sleeps finds them in a command.
+// sleepCommand matches a sleep in a shell command.
 var sleeps = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
 
-// cutShort is the one finding that no scenario plays: the grace period begins before the preStop
-// hook, and once it is over the kubelet leaves a program 2 s (minimumGracePeriodInSeconds).
+// checkPreStop reports a preStop hook that sleeps for the whole grace period. The period starts
+// before the hook, and after it the kubelet gives the process only 2 s
+// (minimumGracePeriodInSeconds). This is the only rule without a scenario.
 func cutShort(pod corev1.PodSpec) (findings.Finding, bool) {
 	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
 	for i, c := range pod.Containers {

@@ -7,23 +7,23 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 )
 
-// Placeholders in Situation.Set and End.Value.
+// Placeholders in Rule.Set and FinalValue.Value.
 const (
-	replicasOf = "{replicas}"   // how many there are
-	halfMore   = "{half more}"  // half as many again, or the most that a script may scale to
-	toTheEnd   = "{to the end}" // the moves of an update with all its promotions
-	onTheWay   = "{on the way}" // those up to the last weight below 100, where there is one
+	replicasOf = "{replicas}"   // the replica count
+	halfMore   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas
+	toTheEnd   = "{to the end}" // the moves of a full update, with all promotions
+	onTheWay   = "{on the way}" // the moves up to the last weight below 100, if any
 )
 
-// mostScaled is that of the move scale of scenario rollout.
+// maxScaleReplicas is the limit of the rollout scenario's scale move.
 const mostScaled = 500
 
-// size replaces what depends on the number of replicas.
+// sizeReplacer expands the placeholders that depend on the replica count.
 func size(replicas int) *strings.Replacer {
 	return strings.NewReplacer(replicasOf, fmt.Sprint(replicas), halfMore, fmt.Sprint(min(replicas*3/2, mostScaled)))
 }
 
-// moves replaces what depends on the steps.
+// movesReplacer expands the placeholders that depend on the Rollout's steps.
 func (of *specimen) moves() *strings.Replacer {
 	var steps []v1alpha1.CanaryStep
 	if c := of.spec.Strategy.Canary; c != nil {
@@ -43,7 +43,7 @@ func (of *specimen) moves() *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// pauses counts those that somebody has to end.
+// manualPauses counts the pause steps without a duration, which need a promotion.
 func pauses(steps []v1alpha1.CanaryStep) int {
 	n := 0
 	for _, step := range steps {

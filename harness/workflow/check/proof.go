@@ -8,12 +8,12 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// provable is up to how many replicas a proof has them all: more pods take minutes to become
-// ready one by one, and show the same.
+// maxReproduceReplicas is the preferred maximum replica count of a reproduction. More pods take
+// minutes to become ready one by one and show the same result.
 const provable = 20
 
-// proof are the arguments of the reckon that plays a situation on the real controller, nil
-// where parameters cannot say what the Rollout has.
+// reproduceArgs returns the reckon arguments that run a rule on the real controller. It returns nil
+// if the scenario's parameters cannot express the Rollout.
 func (a *asker) proof(s *Situation, m member, replicas int) []string {
 	if replicas > provable && len(a.ask(s, m.specimen, provable).harms) > 0 {
 		replicas = provable
@@ -32,7 +32,8 @@ func (a *asker) proof(s *Situation, m member, replicas int) []string {
 	} else {
 		sets = slices.DeleteFunc(scenario.Settings(q.scenario.Defaults(), params), func(set string) bool {
 			name, _, _ := strings.Cut(set, "=")
-			return strings.HasSuffix(name, "DelaySeconds") && !m.sets(name) // the controller's own, which only take their time
+			// the controller's default delays would only slow the run down
+			return strings.HasSuffix(name, "DelaySeconds") && !m.sets(name)
 		})
 	}
 	for _, set := range sets {
@@ -41,16 +42,16 @@ func (a *asker) proof(s *Situation, m member, replicas int) []string {
 	return out
 }
 
-// stdin is the file of what came by standard input.
+// stdin is the file name of manifests read from standard input.
 const stdin = "stdin"
 
-// beyondParameters says that the Rollout has what no scenario has a parameter for.
+// beyondParameters reports whether the Rollout uses a field that no scenario has a parameter for.
 func (of *specimen) beyondParameters() bool {
 	c := of.spec.Strategy.Canary
 	return c != nil && c.ReplicaProgressThreshold != nil
 }
 
-// sets says whether the Rollout itself sets a parameter.
+// sets reports whether the Rollout's manifest sets a parameter.
 func (of *specimen) sets(param string) bool {
 	read, err := of.read()
 	return err == nil && read.Sets(param)

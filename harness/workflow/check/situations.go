@@ -7,34 +7,33 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
-// A Situation is something that happens to every Rollout sooner or later. The scenario's
-// prediction for it is the check: a guard above its limit is a finding, and so is an end
-// that nobody wants.
+// Rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
+// a scenario's prediction: a guard above its limit or a wrong final value is a finding.
 type Situation struct {
-	// ID names it in annotations, baselines and reports.
+	// ID names the rule in annotations, baselines and reports.
 	ID string
-	// When is what happens, in the words of who runs Rollouts.
+	// When describes the event to the user.
 	When string
-	// Scenario is asked with the parameters of Set, NAME=VALUE as --set takes them. In
-	// braces stands what depends on the Rollout, see placeholders.
+	// Scenario is evaluated with the parameters in Set, written as NAME=VALUE like --set.
+	// Placeholders in braces are expanded for each Rollout; see placeholders.go.
 	Scenario string
 	Set      []string
 	Ends     []End
-	// Guards count beside those that always do.
+	// Guards lists guards to check in addition to defaultGuards.
 	Guards []string
-	// Behind is the edit that Set stands for. What is found is told apart then, and of
-	// Rollouts only that do not have it yet.
+	// Precondition describes a hypothetical manifest change that Set simulates. Such a rule applies
+	// only to Rollouts without that change, and its findings are advisories.
 	Behind string
 }
 
-// An End is the last value that a claim has to have.
+// FinalValue is the value that a claim's predicted sequence must end with.
 type End struct {
 	Claim, Value string
-	// Else is what it means if it has another one.
+	// FailureText describes the consequence of any other value.
 	Else string
 }
 
-// Situations are those that are asked. A row is all that a new one takes.
+// RolloutRules lists the rules for Rollouts. To add a rule, add an entry.
 var Situations = []Situation{
 	{
 		ID: "update", When: "it is updated", Scenario: "rollout", Set: []string{"script=[{to the end}]"},
@@ -80,11 +79,11 @@ var Situations = []Situation{
 	},
 }
 
-// guards are those on what users of the workload get. Pods that are missing are what
-// maxUnavailable and the replicas of a situation allow.
+// defaultGuards are the guards on the service that clients receive. Guards on unavailable pods are
+// omitted, because maxUnavailable and the rule's replica count allow those.
 var guards = []string{"overload", "nowhere", "to-nobody"}
 
-// asked are the situations of all kinds of workloads.
+// allRules returns the rules for all kinds of workloads.
 func asked() []Situation {
 	out := slices.Clone(Situations)
 	for _, h := range hazards {
@@ -93,7 +92,7 @@ func asked() []Situation {
 	return out
 }
 
-// Names are those of all situations that findings can have.
+// RuleIDs returns the rule IDs that a user can accept findings for.
 func Names() []string {
 	var out []string
 	for _, s := range asked() {

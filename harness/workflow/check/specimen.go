@@ -16,15 +16,16 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// A specimen is a Rollout without what makes no difference to any situation: names, pods,
-// analyses. It stands for all that are equal then.
+// normalizedSpec is a Rollout spec without names, pod template and analyses, which affect no rule.
+// Rollouts with equal normalized specs are evaluated once.
 type specimen struct {
 	spec v1alpha1.RolloutSpec
 	key  string
 	read func() (*rolloutspec.Reading, error)
 }
 
-// specimenOf a Rollout, and its replicas. The error says why the API does not take it for one.
+// normalizeRollout returns a Rollout's normalized spec and replica count. It fails if the object
+// does not match the Rollout API type.
 func specimenOf(ro manifest.Object) (of *specimen, replicas int, err error) {
 	var typed v1alpha1.Rollout
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed); err != nil {
@@ -44,12 +45,12 @@ func specimenOf(ro manifest.Object) (of *specimen, replicas int, err error) {
 func newSpecimen(spec v1alpha1.RolloutSpec) *specimen {
 	key, err := json.Marshal(spec)
 	if err != nil {
-		panic(err) // was read from JSON
+		panic(err) // the value was decoded from JSON
 	}
 	return &specimen{spec: spec, key: string(key), read: sync.OnceValues(func() (*rolloutspec.Reading, error) { return reading(spec) })}
 }
 
-// reading is a specimen as scenarios take it.
+// parseSpec converts a normalized spec to the form that scenarios read.
 func reading(spec v1alpha1.RolloutSpec) (*rolloutspec.Reading, error) {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"}, ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
@@ -60,10 +61,10 @@ func reading(spec v1alpha1.RolloutSpec) (*rolloutspec.Reading, error) {
 	return rolloutspec.Read(&manifest.Fleet{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
 }
 
-// anyName is in the place of names.
+// anyName replaces names in a normalized spec.
 const anyName = "any"
 
-// bare takes off a spec what no situation depends on.
+// normalize removes the fields that no rule depends on.
 func bare(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 	labels := map[string]string{"app": anyName}
 	out := v1alpha1.RolloutSpec{
@@ -97,7 +98,7 @@ func bareCanary(c v1alpha1.CanaryStrategy) *v1alpha1.CanaryStrategy {
 	return &out
 }
 
-// bareStep leaves of steps that only refer to something that they are there.
+// normalizeStep keeps only the type of a step that refers to another object.
 func bareStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
 	switch {
 	case step.Analysis != nil:
@@ -114,15 +115,15 @@ func bareStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
 	return step
 }
 
-// bareRouting replaces names, and the one router that is not Istio: the model knows no more
-// of them than their weights.
+// normalizeRouting replaces names. It also replaces a single router other than Istio with NGINX,
+// because the model treats all of them as plain weights.
 func bareRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.RolloutTrafficRouting {
 	t.ManagedRoutes = nil
 	if t.Istio == nil {
 		if known := !reflect.DeepEqual(t, v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight}); known && routers == 1 {
 			return &v1alpha1.RolloutTrafficRouting{MaxTrafficWeight: t.MaxTrafficWeight, Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: anyName}}
 		}
-		return &t // the model says what is wrong with it
+		return &t // the model reports the error
 	}
 	istio := &v1alpha1.IstioTrafficRouting{}
 	for i, vs := range rolloutspec.VirtualServices(t.Istio) {
@@ -139,7 +140,7 @@ func bareRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.Rollou
 	return &t
 }
 
-// named is another name where there is one.
+// replaceName returns other, or "" if name is empty.
 func named(name, other string) string {
 	if name == "" {
 		return ""

@@ -7,21 +7,22 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 )
 
-// study is what a situation does to Rollouts of one specimen, by their sizes.
+// ruleResult holds the results of one rule for one spec, by replica count.
 type study struct {
 	situation *Situation
-	// harms and heals are those of the sizes that are harmed; nil: no edit is known.
+	// violations and fixes have entries for the unsafe counts. A fix is nil if none is known.
 	harms map[int][]findings.Harm
 	heals map[int]*edited
-	// asked has the sizes that got an answer, each with the size that was asked about in its place.
+	// evaluated maps each supported count to the possibly capped count that was evaluated.
 	asked map[int]int
-	// refused are why the scenario does not take some sizes.
+	// unsupported holds the errors for the counts that the scenario rejects.
 	refused map[int]error
-	// safeTo is up to which size, counted from one pod, nothing is harmed.
+	// maxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
 	safeTo int
 }
 
-// study asks about all sizes, least first, and where some are harmed, what heals them.
+// evaluateSizes evaluates a rule for each replica count in ascending order, and searches for fixes
+// if any is unsafe.
 func (a *asker) study(s *Situation, of *specimen, sizes []int) study {
 	out := study{situation: s, harms: map[int][]findings.Harm{}, asked: map[int]int{}, refused: map[int]error{}}
 	var harmed []int
@@ -52,21 +53,21 @@ func (a *asker) study(s *Situation, of *specimen, sizes []int) study {
 	return out
 }
 
-// safe says that the scenario takes the question, and that nothing is harmed.
+// safe reports whether the scenario supports the input and predicts no violation.
 func (a *asker) safe(s *Situation, of *specimen, replicas int) bool {
 	found := a.ask(s, of, replicas)
 	return found.refused == nil && len(found.harms) == 0
 }
 
-// heal finds for each harmed size the first edit after which the situation harms nothing,
-// and no other one harms what it did not harm before; or else the first two.
+// findFixes finds, for each unsafe replica count, the first edit that satisfies the rule without
+// making another rule worse. If no single edit works, it tries pairs.
 func (a *asker) heal(s *Situation, of *specimen, harmed []int) map[int]*edited {
 	out := map[int]*edited{}
 	try := func(e edited) {
 		var healed []int
 		for _, n := range harmed {
 			if !a.safe(s, e.specimen, n) {
-				break // nor does it heal larger ones, most likely
+				break // the edit is unlikely to fix larger counts either
 			}
 			healed = append(healed, n)
 		}
@@ -92,7 +93,7 @@ func (a *asker) heal(s *Situation, of *specimen, harmed []int) map[int]*edited {
 	return out
 }
 
-// worsens says whether an edit does harm in any situation.
+// worsens reports whether an edit makes the result of any rule worse.
 func (a *asker) worsens(of, then *specimen, replicas int) bool {
 	return slices.ContainsFunc(Situations, func(s Situation) bool {
 		return s.Behind == "" && a.ask(&s, then, replicas).worse(a.ask(&s, of, replicas))

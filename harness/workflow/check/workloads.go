@@ -15,22 +15,22 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// owned is an object that has pods, as Kubernetes' own controllers see it.
+// podOwner is a Deployment, StatefulSet or Rollout as the built-in controllers see it.
 type owned struct {
 	manifest.Object
 	*workload.Manifest
-	// budgeted are the pods that its budget selects, those of others too.
+	// pdbPods counts the pods that its PDB selects, including those of other workloads.
 	budgeted int
 	err      error
 }
 
-// number is a parameter's value, 0 if it is none.
+// number returns a parameter's value, or 0 if it is not an integer.
 func (o owned) number(param string) int {
 	n, _ := strconv.Atoi(o.Text(param))
 	return n
 }
 
-// owners reads the Deployments, the StatefulSets and the Rollouts that are valid.
+// readPodOwners reads the valid Deployments, StatefulSets and Rollouts.
 func owners(f *manifest.Fleet) []owned {
 	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.Twins), func(o manifest.Object) bool { return o.Flaw != "" })
 	all := make([]owned, len(objects))
@@ -45,7 +45,7 @@ func owners(f *manifest.Fleet) []owned {
 		}
 	}
 	for _, of := range selected {
-		pods, sum := map[string]int{}, 0 // namesakes are of other environments
+		pods, sum := map[string]int{}, 0 // workloads with the same name belong to different environments
 		for _, o := range of {
 			sum += o.number("replicas") - pods[o.String()]
 			pods[o.String()] = o.number("replicas")
@@ -57,7 +57,7 @@ func owners(f *manifest.Fleet) []owned {
 	return all
 }
 
-// workloads adds the findings of hazards.
+// workloads adds the findings of workloadRules.
 func (w *writer) workloads(f *manifest.Fleet, to *findings.Report) {
 	all := owners(f)
 	found := make([][]findings.Finding, len(all))
@@ -126,13 +126,13 @@ func (w *writer) hazard(h hazard, m owned) (out findings.Finding, harmed bool) {
 	return out, true
 }
 
-// settled is an answer with the parameters of its question that are not the defaults.
+// workloadEvaluation is an evaluation with the non-default parameters that produced it.
 type settled struct {
 	answer
 	sets []string
 }
 
-// ofWorkload asks a scenario about a manifest, with some parameters set otherwise.
+// evaluateWorkload evaluates a scenario for a manifest, with the overrides in sets.
 func (a *asker) ofWorkload(h hazard, s scenario.Scenario, m owned, sets []string) settled {
 	return once(&a.answers, fmt.Sprint(h.ID, m.Values, sets), func() settled {
 		params := s.Defaults()

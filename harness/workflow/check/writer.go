@@ -13,13 +13,13 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// writer makes findings of studies.
+// reportBuilder turns rule results into findings.
 type writer struct {
 	Options
 	*asker
 }
 
-// report tells what the studies mean for each Rollout.
+// buildReport collects the findings for all workloads.
 func report(f *manifest.Fleet, o Options, a *asker, kins []*kin) *findings.Report {
 	out := &findings.Report{Version: o.Version, Findings: []findings.Finding{}, Guards: map[string]string{}}
 	used := scenario.VersionSet{}
@@ -27,7 +27,7 @@ func report(f *manifest.Fleet, o Options, a *asker, kins []*kin) *findings.Repor
 	used.Add(scenario.Kubernetes, kubernetes)
 	out.AddCaveats(findings.Place{}, used.Notes()...)
 	for _, p := range f.Problems {
-		if p.Hides() { // it may have been a Rollout
+		if p.Hides() { // the unreadable document may have been a Rollout
 			out.Findings = append(out.Findings, unchecked("", placeOf(p.Place), p.Text))
 		}
 	}
@@ -57,7 +57,7 @@ func report(f *manifest.Fleet, o Options, a *asker, kins []*kin) *findings.Repor
 	return out
 }
 
-// file puts a finding among those that fail, or aside.
+// addFinding adds f to the failing findings or to the advisories.
 func (w *writer) file(to *findings.Report, f findings.Finding) {
 	if f.Situation == findings.Unchecked || f.Behind == "" && f.Edit != nil {
 		to.Findings = append(to.Findings, f)
@@ -84,7 +84,7 @@ func unchecked(name string, at findings.Place, why string) findings.Finding {
 	}
 }
 
-// unasked are the questions that scenarios do not take of some Rollouts.
+// skippedRules returns the rules whose scenarios reject some Rollouts.
 func unasked(kins []*kin) []findings.Unasked {
 	var out []findings.Unasked
 	for i, s := range Situations {
@@ -104,7 +104,7 @@ func unasked(kins []*kin) []findings.Unasked {
 	return out
 }
 
-// member are the findings about one Rollout.
+// rolloutFindings returns the findings for one Rollout.
 func (w *writer) member(m member, k *kin) []findings.Finding {
 	if flaw := cmp.Or(m.flaw, k.flaw(), k.unanswered(m.most)); flaw != "" {
 		return []findings.Finding{unchecked(nameOf(m.Object), rolloutOf(m.Object).Manifest, flaw)}
@@ -118,8 +118,8 @@ func (w *writer) member(m member, k *kin) []findings.Finding {
 	return out
 }
 
-// finding is what a study means for a Rollout: at the most replicas that it may have, or else
-// at the least.
+// finding returns a rule's finding for a Rollout at its maximum replica count, or else at its
+// minimum.
 func (w *writer) finding(m member, s study) (out findings.Finding, harmed bool) {
 	at := m.most
 	if len(s.harms[at]) == 0 {
@@ -137,7 +137,7 @@ func (w *writer) finding(m member, s study) (out findings.Finding, harmed bool) 
 	return out, true
 }
 
-// finding is one that does not say yet what the harm is.
+// finding returns a finding for the rule with no violations filled in.
 func (m member) finding(s *Situation) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
@@ -145,14 +145,14 @@ func (m member) finding(s *Situation) findings.Finding {
 	}
 }
 
-// decide finds the line of a finding's edit.
+// locateFix sets the source line of a finding's edit.
 func (w *writer) decide(f *findings.Finding, in manifest.Object) {
 	if from := w.Origin(in, f.Edit.At); from.File != "" {
 		f.Decided, f.Shared = findings.Place{File: from.File, Line: max(from.Line, 1)}, from.Shared
 	}
 }
 
-// explain says once what the numbers of a finding's guards are.
+// describeGuards adds a description of each of the finding's guards to known.
 func explain(known map[string]string, version string, f findings.Finding) {
 	if !slices.ContainsFunc(f.Harms, func(h findings.Harm) bool { return h.Guard != "" && known[h.Guard] == "" }) {
 		return
