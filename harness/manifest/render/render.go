@@ -115,6 +115,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 		found.ShareNamespaces()
 	}
 	p := newPlanner(o, s.charts, found)
+	var failed problems
 	for {
 		planned, err := p.next()
 		if err != nil {
@@ -123,14 +124,14 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 		if planned == nil {
 			break
 		}
-		made, err := s.render(ctx, planned, found)
+		made, err := s.render(ctx, planned, &failed)
 		if err != nil {
 			return nil, err
 		}
 		p.take(made)
 	}
 	p.forgotten()
-	found.Problems = append(slices.DeleteFunc(found.Problems, p.explained), s.charts.problems...)
+	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.explained), s.charts.problems, failed.remarks())
 	f, err := found.Fleet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
@@ -139,7 +140,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 }
 
 // render runs renderings in parallel and returns their objects in order.
-func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.Found) ([]manifest.Object, error) {
+func (s *Source) render(ctx context.Context, all []*rendering, failed *problems) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
 	next := make(chan int)
@@ -160,7 +161,6 @@ func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.F
 		return nil, context.Cause(ctx)
 	}
 	var out []manifest.Object
-	var failed problems
 	for i, r := range all {
 		failed.add(r, errs[i])
 		for _, one := range made[i] {
@@ -175,7 +175,6 @@ func (s *Source) render(ctx context.Context, all []*rendering, found *manifest.F
 			}
 		}
 	}
-	found.Problems = append(found.Problems, failed.remarks()...)
 	return out, nil
 }
 
