@@ -13,7 +13,7 @@ import (
 func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		// That of istiod-throttle comes before anything is done, and no claim says that nothing happens in it.
+		// The quiet period of istiod-throttle precedes the script, and no claim depends on it.
 		if !slices.Contains(scenario.Names(s.Defaults()), "quiet") || s.Name() == "istiod-throttle" {
 			continue
 		}

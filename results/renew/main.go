@@ -63,7 +63,7 @@ func renew(out io.Writer, from, baselines string) error {
 	return nil
 }
 
-// copyRun copies a run's recording and verdict.
+// storeRun copies a run's recording and verdict.
 func take(to, from engine.RunDir) error {
 	if err := os.MkdirAll(string(to), 0o755); err != nil {
 		return err
