@@ -1,5 +1,5 @@
-// Package drills holds the drills that ship with Reckon, the form of a drill
-// file, and its strict loading: whatever is unknown is an error with its line.
+// Package drills defines the drill file format and embeds the built-in drills. Loading is strict:
+// an unknown field is an error that includes its line number.
 package drills
 
 import (
@@ -28,11 +28,11 @@ const (
 	Kind       = "Drill"
 )
 
-// MaxParallel bounds the runs that are under way at a time.
+// MaxParallel is the maximum number of concurrent runs.
 const MaxParallel = 64
 
-// Drill says which scenarios are run, with which parameters, on which cluster,
-// with which component versions, how often, and what fails the gate.
+// Drill specifies the scenarios to run, their parameters, the cluster, the component versions, the
+// number of repetitions and which results count as failure.
 type Drill struct {
 	APIVersion string   `json:"apiVersion"`
 	Kind       string   `json:"kind"`
@@ -48,43 +48,43 @@ type Metadata struct {
 	Summary string `json:"summary,omitempty"`
 }
 
-// Spec is what a drill does.
+// Spec is the specification of a drill.
 type Spec struct {
 	Cluster Cluster `json:"cluster,omitempty"`
 	Repeat  int     `json:"repeat,omitempty"`
-	// Parallel is how many runs are under way at a time.
+	// Parallel is the number of concurrent runs.
 	Parallel int `json:"parallel,omitempty"`
-	// Releases are versions by component for each scenario that it takes part in, unless its
-	// matrix has others.
+	// Releases lists the versions to test for each component. They apply to every scenario that
+	// uses the component, unless the scenario's matrix overrides them.
 	Releases  map[string][]any `json:"releases,omitempty"`
 	Scenarios []Scenario       `json:"scenarios"`
 	Gate      judge.Gate       `json:"gate,omitempty"`
 }
 
-// Cluster says what the drill runs on.
+// Cluster describes the cluster that a drill runs on.
 type Cluster struct {
 	Provider   string `json:"provider,omitempty"`
 	Kubernetes string `json:"kubernetes,omitempty"`
-	// ControllerManager is the version of the kube-controller-manager alone,
-	// as in the middle of an upgrade. Empty: that of Kubernetes.
+	// ControllerManager overrides the version of kube-controller-manager, as during an upgrade. It
+	// defaults to the Kubernetes version.
 	ControllerManager string `json:"controllerManager,omitempty"`
-	// Nodes is the number of simulated nodes of an embedded cluster, Workers that
-	// of the nodes of a kind cluster beside its control plane's.
+	// Nodes is the number of simulated nodes in an embedded cluster. Workers is the number of
+	// worker nodes in a kind cluster.
 	Nodes   int `json:"nodes,omitempty"`
 	Workers int `json:"workers,omitempty"`
-	// NodeImage is what the nodes of a kind cluster run: auto (or empty), build,
-	// or a reference.
+	// NodeImage selects the node image of a kind cluster: "auto" (or empty), "build" or an image
+	// reference.
 	NodeImage string `json:"nodeImage,omitempty"`
 }
 
 // Scenario is one scenario of a drill with its own matrix.
 type Scenario struct {
 	Name string `json:"name"`
-	// Label tells cells of the same scenario apart in names and reports.
+	// Label distinguishes cells of the same scenario in names and reports.
 	Label  string         `json:"label,omitempty"`
 	Params map[string]any `json:"params,omitempty"`
-	// Matrix has one list of values for each component version or parameter
-	// that varies; every combination is a cell.
+	// Matrix lists the values of each component version or parameter that varies. Every combination
+	// becomes a cell.
 	Matrix map[string][]any   `json:"matrix,omitempty"`
 	Guards map[string]float64 `json:"guards,omitempty"`
 }
@@ -106,19 +106,20 @@ func Load(source string, text []byte) (*Drill, error) {
 	d := &Drill{doc: doc}
 	if err := doc.Decode(d); err != nil {
 		if bad, ok := errors.AsType[*strictyaml.Error](err); ok && strings.Contains(bad.Field, ".guards.") {
-			err = cmp.Or(d.unknownGuard(), err) // the type of its limit is not what is wrong
+			err = cmp.Or(d.unknownGuard(), err) // an unknown name matters more than a wrong type
 		}
 		return nil, err
 	}
 	return d, d.validate()
 }
 
-// foreign refuses what is a file of something else, before its fields are looked at.
+// checkIsDrill rejects a Kubernetes manifest or Helm chart with a clear message, before its fields
+// are decoded.
 func foreign(root strictyaml.Node) error {
 	var of struct{ APIVersion, Kind any }
 	raw, err := root.JSON()
 	if err != nil || json.Unmarshal(raw, &of) != nil {
-		return nil // Decode says why
+		return nil // Decode reports the error
 	}
 	version, _ := of.APIVersion.(string)
 	switch kind, _ := of.Kind.(string); {
@@ -131,7 +132,7 @@ func foreign(root strictyaml.Node) error {
 	}
 }
 
-// ForScenario makes the drill that runs one scenario with its defaults.
+// ForScenario returns a drill that runs one scenario with its defaults.
 func ForScenario(name string) *Drill {
 	d := &Drill{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: name}}
 	d.Spec.Scenarios = []Scenario{{Name: name}}
@@ -140,8 +141,8 @@ func ForScenario(name string) *Drill {
 	return d
 }
 
-// Node is the part of the drill's file at a path of keys, for error messages.
-// It is the zero Node for a drill that was not loaded from a file.
+// Node returns the YAML node at a path of keys, for error messages. It returns the zero Node if the
+// drill was not loaded from a file.
 func (d *Drill) Node(keys ...string) strictyaml.Node {
 	if d.doc == nil {
 		return strictyaml.Node{}
@@ -149,7 +150,7 @@ func (d *Drill) Node(keys ...string) strictyaml.Node {
 	return d.doc.Root().Find(keys...)
 }
 
-// ScenarioNode is the part of the drill's file about its i-th scenario.
+// ScenarioNode returns the YAML node of the drill's i-th scenario.
 func (d *Drill) ScenarioNode(i int) strictyaml.Node { return d.Node("spec", "scenarios").Index(i) }
 
 func (d *Drill) defaults() {
@@ -250,7 +251,7 @@ func (d *Drill) validateScenarios() error {
 	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
 }
 
-// checkReleases refuses those that no cell would get.
+// checkReleases rejects entries of spec.releases that are empty or that no scenario uses.
 func (d *Drill) checkReleases(components []string) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
 		switch node := d.Node("spec", "releases", key); {
@@ -263,7 +264,7 @@ func (d *Drill) checkReleases(components []string) error {
 	return nil
 }
 
-// checkKeys refuses parameters, matrix keys and guards that the scenario does not know.
+// checkKeys rejects unknown parameters, matrix keys and guards.
 func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	params := scenario.Names(s.Defaults())
 	for _, key := range slices.Sorted(maps.Keys(sc.Params)) {
@@ -291,7 +292,7 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	return nil
 }
 
-// checkGuard refuses a guard that the scenario does not have.
+// checkGuard rejects a guard that the scenario does not have.
 func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	var guards []string
 	if g, ok := s.(scenario.GuardNames); ok {
@@ -306,8 +307,7 @@ func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name(), key, suggest.Hint(key, guards), strings.Join(guards, ", "))
 }
 
-// unknownGuard finds a guard that its scenario does not have in a drill that
-// could not be decoded.
+// unknownGuard looks for an unknown guard name in a drill that failed to decode.
 func (d *Drill) unknownGuard() error {
 	var loose struct {
 		Spec struct {
@@ -344,12 +344,12 @@ func orRoot(n, root strictyaml.Node) strictyaml.Node {
 
 var versionForm = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
 
-// CheckVersion accepts a full version ("v1.8.2") or a directory, which has a
-// slash or begins with a dot ("../my-fork", "../my-fork@v1.8.2").
+// CheckVersion accepts a full version ("v1.8.2") or a source directory, which contains a slash or
+// begins with a dot ("../my-fork", "../my-fork@v1.8.2").
 func CheckVersion(v string) error {
 	directory := strings.HasPrefix(v, ".") || strings.Contains(v, "/")
 	if _, base, ok := strings.Cut(v, "@"); directory && ok {
-		v, directory = base, false // what the directory is based on must be a release
+		v, directory = base, false // the base must be a release
 	}
 	switch {
 	case versionForm.MatchString(v), directory:

@@ -18,7 +18,7 @@ import (
 //go:embed *.yaml
 var shipped embed.FS
 
-// Shipped lists the names of the drills that ship with Reckon.
+// Shipped lists the names of the built-in drills.
 func Shipped() []string {
 	files, err := fs.Glob(shipped, "*.yaml")
 	if err != nil {
@@ -30,7 +30,7 @@ func Shipped() []string {
 	return files
 }
 
-// LoadShipped loads a shipped drill by name.
+// LoadShipped loads a built-in drill by name.
 func LoadShipped(name string) (*Drill, error) {
 	text, err := shipped.ReadFile(name + ".yaml")
 	if err != nil {
@@ -39,16 +39,16 @@ func LoadShipped(name string) (*Drill, error) {
 	return Load("drills/"+name+".yaml", text)
 }
 
-// ScenarioPrefix before a name says that a scenario is meant, and no drill.
+// ScenarioPrefix marks a name as that of a scenario rather than a drill.
 const ScenarioPrefix = "scenario:"
 
-// Stdin as the name of a drill is the file that comes by standard input.
+// Stdin is the drill name that selects standard input.
 const Stdin = "-"
 
-// Find resolves what a user names: a shipped drill, a scenario with its defaults, a file,
-// or Stdin. A drill goes before the scenario that it has its name from, unless
-// ScenarioPrefix is there; a path (anything with a slash, or with the ending of YAML or
-// JSON) goes before both.
+// Find resolves a command-line argument to a drill: a file, Stdin, a built-in drill, or a scenario
+// with its defaults. A path (it contains a slash or has a YAML or JSON extension) always means a
+// file. A drill takes precedence over a scenario of the same name, unless the name starts with
+// ScenarioPrefix.
 func Find(arg string) (*Drill, error) {
 	name, scenario := strings.CutPrefix(arg, ScenarioPrefix)
 	switch {
@@ -70,7 +70,7 @@ func Find(arg string) (*Drill, error) {
 	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is", arg, suggest.Hint(arg, all))
 }
 
-// IsFile says whether Find takes the name for that of a file.
+// IsFile reports whether Find treats arg as a file path.
 func IsFile(arg string) bool {
 	if strings.ContainsRune(arg, os.PathSeparator) || slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(arg)) {
 		return true
@@ -80,7 +80,8 @@ func IsFile(arg string) bool {
 }
 
 func open(path string) (*Drill, error) {
-	if info, err := os.Stat(path); err == nil && !info.IsDir() && !info.Mode().IsRegular() && !passedOn(path) { // a pipe would keep us for ever
+	// opening a named pipe could block forever
+	if info, err := os.Stat(path); err == nil && !info.IsDir() && !info.Mode().IsRegular() && !passedOn(path) {
 		return nil, fmt.Errorf("reading the drill: %s is no regular file", path)
 	}
 	f, err := os.Open(path)
@@ -91,14 +92,14 @@ func open(path string) (*Drill, error) {
 	return read(path, f)
 }
 
-// passedOn says whether a path is that of a stream which the shell opened for us:
-// standard input, or <(a command).
+// isInheritedStream reports whether path names a stream that the shell opened, such as standard
+// input or <(command).
 func passedOn(path string) bool {
 	path = filepath.Clean(path)
 	return path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
 }
 
-// read reads no more than a drill may have: a stream can be endless.
+// read loads a drill from a stream. It stops at the size limit, because a stream can be endless.
 func read(source string, from io.Reader) (*Drill, error) {
 	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxSize+1))
 	if err != nil {

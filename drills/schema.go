@@ -20,11 +20,11 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// Schema is the JSON schema of drill files, for editors:
+// Schema returns the JSON schema of drill files, for use in editors:
 //
 //	# yaml-language-server: $schema=drill.schema.json
 //
-// Strict loading does not use it; a test holds the two against each other.
+// Load does not use the schema. A test checks that both accept the same files.
 func Schema() (*jsonschema.Schema, error) {
 	options, err := options()
 	if err != nil {
@@ -46,7 +46,7 @@ func Schema() (*jsonschema.Schema, error) {
 	}
 	bound(spec.Properties["cluster"].Properties["nodes"], "1", "1000")
 	bound(spec.Properties["cluster"].Properties["workers"], "0", fmt.Sprint(cluster.MaxWorkers))
-	spec.Properties["cluster"].Properties["nodeImage"].Pattern = "^([^-].*)?$" // the engine would take it for an option
+	spec.Properties["cluster"].Properties["nodeImage"].Pattern = "^([^-].*)?$" // a leading dash would be parsed as a flag
 	bound(spec.Properties["repeat"], "1", "1000")
 	bound(spec.Properties["parallel"], "1", fmt.Sprint(MaxParallel))
 	gate := spec.Properties["gate"].Properties
@@ -74,7 +74,7 @@ func options() (*jsonschema.ForOptions, error) {
 		reflect.TypeFor[intorpercent.Share]():      numberOrPercentage(),
 		reflect.TypeFor[cpumodel.Limit]():          cores(),
 	}}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.Passed]()) { // the CRD of Rollouts describes these
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.Passed]()) { // the Rollout CRD validates these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
 	}
 	whole, err := jsonschema.ForType(reflect.TypeOf(rolloutspec.Step{}.Shape()), durations)
@@ -98,7 +98,7 @@ func options() (*jsonschema.ForOptions, error) {
 	return durations, err
 }
 
-// moveSchema is a move of a script: a word, a phrase, or a mapping.
+// moveSchema returns the schema of a move, which is a keyword, a phrase or a mapping.
 func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.Move{}.Shape()), options)
 	if err != nil {
@@ -117,7 +117,8 @@ func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	}}, nil
 }
 
-// numberOrPercentage is 2, "2" or "25%". More than 100% is fine for some fields.
+// numberOrPercentage returns the schema for values such as 2, "2" or "25%". Some fields allow more
+// than 100%.
 func numberOrPercentage() *jsonschema.Schema {
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "integer", Minimum: jsonschema.Ptr(0.0)},
@@ -125,7 +126,7 @@ func numberOrPercentage() *jsonschema.Schema {
 	}}
 }
 
-// cores is 2, "1.5" or "600m".
+// cores returns the schema for CPU quantities such as 2, "1.5" or "600m".
 func cores() *jsonschema.Schema {
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "number", Minimum: jsonschema.Ptr(0.0)},
@@ -135,12 +136,12 @@ func cores() *jsonschema.Schema {
 
 const (
 	durationPattern = `([0-9.]+(ns|us|µs|ms|s|m|h))+`
-	// versionPattern is a release, or a directory with or without the release
-	// that it is based on; see CheckVersion.
+	// versionPattern matches a release, or a source directory with an optional base release; see
+	// CheckVersion.
 	versionPattern = `^(v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?|(\.[^@]*|[^@]*/[^@]*)(@v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)?)$`
 )
 
-// bound sets limits that are written as in the tags of parameters, "" for none.
+// setBounds sets the minimum and maximum from struct tag values. An empty value means no limit.
 func bound(s *jsonschema.Schema, low, high string) {
 	if v, err := strconv.ParseFloat(low, 64); err == nil {
 		s.Minimum = &v
@@ -150,8 +151,7 @@ func bound(s *jsonschema.Schema, low, high string) {
 	}
 }
 
-// noNull takes back what pointers and slices allow in JSON: strict loading
-// knows no null.
+// forbidNull removes the null type that pointers and slices add, because Load rejects null.
 func noNull(s *jsonschema.Schema) {
 	if s == nil {
 		return
@@ -168,7 +168,7 @@ func noNull(s *jsonschema.Schema) {
 	noNull(s.Items)
 }
 
-// scenarioSchema allows one scenario's own parameters, matrix keys and guards.
+// scenarioSchema returns the schema of one scenario's parameters, matrix keys and guards.
 func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	params, err := jsonschema.ForType(reflect.TypeOf(s.Defaults()).Elem(), options)
 	if err != nil {
@@ -186,7 +186,7 @@ func scenarioSchema(s scenario.Scenario, options *jsonschema.ForOptions) (*jsons
 		if f.Anonymous || property == nil {
 			continue
 		}
-		if f.Tag.Get("derived") != "" { // nobody writes it
+		if f.Tag.Get("derived") != "" { // computed, not set by the user
 			delete(params.Properties, name)
 			params.PropertyOrder = slices.DeleteFunc(params.PropertyOrder, func(property string) bool { return property == name })
 			continue
@@ -224,7 +224,7 @@ func listOf(items *jsonschema.Schema) *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "array", Items: items, MinItems: jsonschema.Ptr(1)}
 }
 
-// never is the schema that nothing satisfies: no further properties.
+// falseSchema returns a schema that matches nothing. It is used to forbid additional properties.
 func never() *jsonschema.Schema { return &jsonschema.Schema{Not: &jsonschema.Schema{}} }
 
 func anys(names []string) []any {

@@ -1,5 +1,5 @@
-// Package results carries recordings of releases, so that `reckon gate` and `reckon
-// bisect` have something to compare with away from a checkout.
+// Package results embeds baseline recordings, so that `reckon gate` and `reckon bisect` can use
+// them outside a checkout of the repository.
 package results
 
 import (
@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 )
 
-// Baselines is where a checkout has recordings: a folder for each drill, and in it a
-// directory for each run.
+// Baselines is the repository's directory of recordings. It has one subdirectory per drill and,
+// below that, one per run.
 const Baselines = "results/baselines"
 
-// The recordings of what gates run where no drill is named, and of Kubernetes' own
-// controllers: 6 MB of 44. All of them would be more than the rest of the program, packed.
+// embedded holds the recordings of the default gate drills and of Kubernetes' own controllers
+// (6 MB of 44 MB). Embedding all of them would more than double the compressed binary.
 //
 //go:embed baselines/rollback-versions/*/recording.jsonl.zst
 //go:embed baselines/rollback-controls/*/recording.jsonl.zst
@@ -25,7 +25,7 @@ const Baselines = "results/baselines"
 //go:embed baselines/evictions/*/recording.jsonl.zst
 var carried embed.FS
 
-// Open opens a file by its path in a checkout, if the program carries it.
+// Open opens an embedded file by its path in the repository.
 func Open(name string) (fs.File, error) {
 	below, err := filepath.Rel(path.Dir(Baselines), name)
 	if err != nil {
@@ -34,12 +34,11 @@ func Open(name string) (fs.File, error) {
 	return carried.Open(filepath.ToSlash(below))
 }
 
-// Runs are the directories of the recordings that the program carries, by their paths in
-// a checkout.
+// EmbeddedRuns returns the repository paths of the embedded run directories.
 func Runs() []string {
 	recordings, err := fs.Glob(carried, path.Base(Baselines)+"/*/*/*")
 	if err != nil {
-		panic(err) // the pattern is none
+		panic(err) // the pattern is a constant
 	}
 	out := make([]string, len(recordings))
 	for i, file := range recordings {

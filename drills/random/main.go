@@ -1,5 +1,5 @@
-// Command random prints a drill of random scripts on random Rollouts: `make test-random` holds
-// the model against a real controller where nobody has thought of looking.
+// Command random prints a drill of random scripts on random Rollouts. `make test-random` uses it to
+// compare the model with a real controller in cases that no written drill covers.
 package main
 
 import (
@@ -63,7 +63,8 @@ func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
 	return moves
 }
 
-// cell draws parameters until the scenario takes them. Rollouts are small, as pods become ready one by one.
+// randomParams draws parameters until the scenario accepts them. Rollouts are small, because pods
+// become ready one at a time.
 func cell(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {

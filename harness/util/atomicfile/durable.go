@@ -1,5 +1,5 @@
-// Package atomicfile writes files that are there as a whole or not at all, also after
-// a full disk, a kill or a loss of power.
+// Package atomicfile writes files atomically, so that a full disk, a crash or a power loss never
+// leaves a partial file.
 package atomicfile
 
 import (
@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 )
 
-// WriteFile replaces a file in one step: what it held before stays until all of the
-// new text is on the disk. On an error nothing of the new text is left. What is no regular
-// file, such as a pipe or /dev/null, is written to: a file in its place would break others.
+// WriteFile atomically replaces the file at path. On error, the old content remains. Special files
+// such as pipes and /dev/null are written directly, because replacing them would break other
+// programs.
 func WriteFile(path string, text []byte) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return os.WriteFile(path, text, 0o644)
@@ -26,7 +26,7 @@ func WriteFile(path string, text []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// writeBeside writes a temporary file in the directory of path, down to the disk.
+// writeBeside writes and syncs a temporary file in the directory of path.
 func writeBeside(path string, text []byte) (string, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
@@ -46,7 +46,7 @@ func writeBeside(path string, text []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// SyncDir makes the names in a directory durable.
+// SyncDir flushes a directory's entries to disk.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package filelock locks files between processes.
+// Package filelock provides advisory file locks between processes.
 package filelock
 
 import (
@@ -12,20 +12,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poll is how often somebody who waits looks again. The kernel has no blocking
-// lock that a context could end.
+// pollInterval is how often Acquire retries. It polls because a context cannot cancel a blocking
+// flock.
 const poll = 100 * time.Millisecond
 
-// Lock is a file lock. The kernel drops it when its holder dies, however it dies; the
-// file itself stays, since removing it would let two holders lock two different files
-// of one name.
+// Lock is a held file lock. The kernel releases it when the process exits. The file is never
+// removed, because two processes could then lock different files with the same name.
 type Lock struct{ file *os.File }
 
-// Try takes an exclusive lock. It returns nil without an error if another holds one.
+// TryLock takes an exclusive lock without waiting. It returns nil and no error if the file is
+// already locked.
 func Try(path string) (*Lock, error) { return lock(path, unix.LOCK_EX|unix.LOCK_NB) }
 
-// Share takes a lock that others may share, for which it waits until nobody holds an
-// exclusive one.
+// LockShared takes a shared lock. It blocks while another process holds an exclusive one.
 func Share(path string) (*Lock, error) { return lock(path, unix.LOCK_SH) }
 
 func lock(path string, how int) (*Lock, error) {
@@ -52,7 +51,7 @@ func lock(path string, how int) (*Lock, error) {
 	return nil, fmt.Errorf("locking %s: %w", path, err)
 }
 
-// Acquire waits for the lock, calling waiting once if it has to.
+// Acquire takes an exclusive lock. If it has to wait, it first calls waiting once.
 func Acquire(ctx context.Context, path string, waiting func()) (*Lock, error) {
 	for first := true; ; first = false {
 		l, err := Try(path)
@@ -70,7 +69,7 @@ func Acquire(ctx context.Context, path string, waiting func()) (*Lock, error) {
 	}
 }
 
-// Note replaces the text in the file, such as who holds the lock.
+// WriteContent replaces the lock file's content, for example with the holder's identity.
 func (l *Lock) Note(text string) error {
 	if err := l.file.Truncate(0); err != nil {
 		return err
@@ -79,8 +78,8 @@ func (l *Lock) Note(text string) error {
 	return err
 }
 
-// Release unlocks before it closes: a child between fork and exec has a copy of
-// the descriptor, and would hold the lock a moment longer.
+// Release unlocks and closes the file. It unlocks explicitly, because a child between fork and exec
+// shares the descriptor and would keep the lock.
 func (l *Lock) Release() {
 	_ = unix.Flock(int(l.file.Fd()), unix.LOCK_UN)
 	l.file.Close()

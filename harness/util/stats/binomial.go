@@ -2,10 +2,9 @@ package stats
 
 import "math"
 
-// ClopperPearson is the exact binomial interval of a share of which k of n were
-// seen, at a level such as 0.999: the shares, 0 to 1, for which neither so few
-// nor so many would be rarer than (1-level)/2. Of none it is 0 to 1.
-// Clopper and Pearson, Biometrika 26 (1934), 404-413.
+// ClopperPearson returns the exact binomial confidence interval for k successes in n trials, at a
+// level such as 0.999. For n = 0 it returns 0 to 1. See Clopper and Pearson, Biometrika 26 (1934),
+// 404-413.
 func ClopperPearson(k, n int64, level float64) (low, high float64) {
 	low, high = 0, 1
 	if n <= 0 {
@@ -21,10 +20,10 @@ func ClopperPearson(k, n int64, level float64) (low, high float64) {
 	return low, high
 }
 
-// bisect finds where a condition on 0 to 1 becomes true.
+// bisect returns the point in [0, 1] at which a monotonic condition becomes true.
 func bisect(reached func(float64) bool) float64 {
 	low, high := 0.0, 1.0
-	for range 60 { // more would be below what a float64 tells apart
+	for range 60 { // reaches float64 precision
 		if mid := (low + high) / 2; reached(mid) {
 			high = mid
 		} else {
@@ -34,7 +33,7 @@ func bisect(reached func(float64) bool) float64 {
 	return (low + high) / 2
 }
 
-// AtLeast is the probability of k or more of n at a share p.
+// BinomialUpperTail returns the probability of k or more successes in n trials with probability p.
 func AtLeast(k, n int64, p float64) float64 {
 	switch {
 	case k <= 0 || p >= 1 && k <= n:
@@ -45,7 +44,7 @@ func AtLeast(k, n int64, p float64) float64 {
 	return betaInc(float64(k), float64(n-k+1), p)
 }
 
-// AtMost is the probability of k or fewer of n at a share p.
+// BinomialLowerTail returns the probability of k or fewer successes in n trials with probability p.
 func AtMost(k, n int64, p float64) float64 {
 	switch {
 	case k >= n || p <= 0 && k >= 0:
@@ -56,12 +55,10 @@ func AtMost(k, n int64, p float64) float64 {
 	return betaInc(float64(n-k), float64(k+1), 1-p)
 }
 
-// betaInc is the regularised incomplete beta function I_x(a, b), of which the
-// tails of the binomial distribution are values: Abramowitz and Stegun, 26.5.24.
-// The factor before the continued fraction is made of logarithms, so that n may
-// be millions.
+// betaInc returns the regularized incomplete beta function I_x(a, b), which gives the binomial
+// tails (Abramowitz and Stegun, 26.5.24). It uses logarithms, so that n can be in the millions.
 func betaInc(a, b, x float64) float64 {
-	// 26.5.8 converges fast below the mean, and by symmetry above it.
+	// Formula 26.5.8 converges quickly below the mean. Above it, use symmetry.
 	if x > (a+1)/(a+b+2) {
 		return 1 - betaInc(b, a, 1-x)
 	}
@@ -75,13 +72,13 @@ func logBeta(a, b float64) float64 {
 	return la + lb - lab
 }
 
-// betaFraction is the continued fraction of 26.5.8 by the method of Lentz.
+// betaFraction evaluates the continued fraction 26.5.8 with Lentz's method.
 func betaFraction(a, b, x float64) float64 {
 	const tiny, exact = 1e-300, 1e-15
 	c, d := 1.0, 1-(a+b)*x/(a+1)
 	d = 1 / away(d, tiny)
 	f := d
-	most := 1000 + int(10*math.Sqrt(a+b)) // it takes about the root of the greater one
+	most := 1000 + int(10*math.Sqrt(a+b)) // needs about sqrt(max(a, b)) iterations
 	for i := 1; i <= most; i++ {
 		m := float64(i)
 		even := m * (b - m) * x / ((a + 2*m - 1) * (a + 2*m))
@@ -99,7 +96,7 @@ func betaFraction(a, b, x float64) float64 {
 	return f
 }
 
-// away keeps a divisor away from zero.
+// awayFromZero replaces a divisor that is almost zero with tiny.
 func away(v, tiny float64) float64 {
 	if math.Abs(v) < tiny {
 		return tiny

@@ -1,9 +1,7 @@
-// Package stats tells whether two small samples differ, by the ranks of their
-// values alone: no distribution is assumed, and every probability is exact. It is
-// pure.
+// Package stats provides exact statistical tests and confidence intervals for small samples.
 //
-// Five repetitions of a drill are no more than five numbers, and the times of a
-// machine are anything but normal; that is why.
+// Samples are compared by rank, because a drill has only a few repetitions and timings are not
+// normally distributed.
 package stats
 
 import (
@@ -12,34 +10,31 @@ import (
 	"slices"
 )
 
-// Alpha is the level of a test that a reader expects: of twenty comparisons of
-// what is the same, one is wrong.
+// Alpha is the conventional significance level: one false positive in twenty comparisons.
 const Alpha = 0.05
 
-// Shift is by how much the second of two samples lies above the first.
+// Shift estimates how much larger the second of two samples is than the first.
 type Shift struct {
 	// N and M are the sizes of the samples.
 	N int `json:"n"`
 	M int `json:"m"`
-	// Median is Hodges and Lehmann's estimate: the median of all differences of a
-	// value of the second sample and one of the first (Annals of Mathematical
-	// Statistics 34, 1963, p. 598).
+	// Median is the Hodges-Lehmann estimate: the median of all pairwise differences between the
+	// samples (Annals of Mathematical Statistics 34, 1963, p. 598).
 	Median float64 `json:"median"`
-	// Low and High bound it, from Mann and Whitney's exact distribution. They mean
-	// something only if Bounded: small samples bound nothing.
+	// Low and High are the confidence interval from the exact Mann-Whitney distribution. They are
+	// valid only if Bounded is true, which requires enough values.
 	Low     float64 `json:"low"`
 	High    float64 `json:"high"`
 	Bounded bool    `json:"bounded"`
-	// P is the exact probability of ranks as uneven as these where nothing
-	// differs, of both sides (Annals of Mathematical Statistics 18, 1947, p. 50).
+	// P is the exact two-sided p-value of the Mann-Whitney U test (Annals of Mathematical
+	// Statistics 18, 1947, p. 50).
 	P float64 `json:"p"`
 }
 
-// Between compares two samples. The interval has a confidence of 1-alpha at least.
-// An empty sample gives a P of 1.
+// EstimateShift compares samples a and b. The interval's confidence is at least 1-alpha. An empty
+// sample gives a p-value of 1.
 //
-// Equal values of both samples count against a difference: their ranks are taken
-// so that the samples look as even as they can.
+// Ties are resolved conservatively, in favor of no difference.
 func Between(a, b []float64, alpha float64) Shift {
 	s := Shift{N: len(a), M: len(b), P: 1}
 	if s.N == 0 || s.M == 0 {
@@ -55,8 +50,7 @@ func Between(a, b []float64, alpha float64) Shift {
 	s.Median = middle(differences)
 	below := tail(s.N, s.M)
 	s.P = min(1, 2*below[fewest(differences)])
-	// The c lowest and the c highest differences are outside, as long as so few are
-	// no more likely than alpha.
+	// Exclude the c lowest and c highest differences, for the largest c that alpha allows.
 	c := 0
 	for c < len(differences)/2 && 2*below[c] <= alpha {
 		c++
@@ -67,9 +61,8 @@ func Between(a, b []float64, alpha float64) Shift {
 	return s
 }
 
-// fewest is Mann and Whitney's U: of how many pairs the value of one sample is above
-// that of the other, whichever sample has fewer of them; pairs that are equal go to
-// that one, until both have as many.
+// mannWhitneyU returns the smaller of the two U statistics. Ties count toward the smaller one, up
+// to half of all pairs.
 func fewest(differences []float64) int {
 	above, below := 0, 0
 	for _, d := range differences {
@@ -92,9 +85,8 @@ func middle(sorted []float64) float64 {
 	return (sorted[n/2-1] + sorted[n/2]) / 2
 }
 
-// tail is the probability that U is u or less where nothing differs, for each u.
-// How often each U comes about are the coefficients of a Gaussian binomial, the
-// product of (1-q^(n+i))/(1-q^i) for i from 1 to m.
+// nullCDF returns P(U <= u) under the null hypothesis, for every u. The frequencies of U are the
+// coefficients of a Gaussian binomial: the product of (1-q^(n+i))/(1-q^i) for i from 1 to m.
 func tail(n, m int) []float64 {
 	size := n*m + 1
 	counts := make([]big.Int, size)
@@ -117,9 +109,8 @@ func tail(n, m int) []float64 {
 	return out
 }
 
-// Least is the smallest P that samples of these sizes can give: that of samples of
-// which one lies above the other altogether. Every test of whether a thing was seen
-// in all of one sample and in none of the other has it too (Fisher's exact test).
+// MinPValue returns the smallest p-value that samples of sizes n and m can give, which occurs when
+// they do not overlap. It also applies to Fisher's exact test.
 func Least(n, m int) float64 {
 	if n == 0 || m == 0 {
 		return 1
@@ -130,8 +121,8 @@ func Least(n, m int) float64 {
 	return min(1, p)
 }
 
-// Enough is how many values each of two samples needs at least, for a difference to
-// show at the level: 4 at 0.05. A level of 0 or less has no answer, which is 0.
+// MinSampleSize returns the smallest size of each sample at which a difference can be significant
+// at level alpha, such as 4 for 0.05. It returns 0 if alpha is not positive.
 func Enough(alpha float64) int {
 	if !(alpha > 0) {
 		return 0
@@ -143,10 +134,8 @@ func Enough(alpha float64) int {
 	}
 }
 
-// Found says which of several tests found a difference, so that of what is found
-// alpha is wrong at most, and so that where nothing differs nothing is found, with a
-// confidence of 1-alpha (Benjamini and Hochberg, Journal of the Royal Statistical
-// Society B 57, 1995, p. 289).
+// Significant reports which p-values are significant at a false discovery rate of alpha (Benjamini
+// and Hochberg, Journal of the Royal Statistical Society B 57, 1995, p. 289).
 func Found(ps []float64, alpha float64) []bool {
 	out := make([]bool, len(ps))
 	limit := threshold(ps, alpha)
@@ -156,8 +145,8 @@ func Found(ps []float64, alpha float64) []bool {
 	return out
 }
 
-// threshold is the greatest P that is no more than alpha times its rank by all
-// ranks, below 0 if there is none.
+// threshold returns the largest p-value that is at most alpha*rank/len(ps), or -Inf if there is
+// none.
 func threshold(ps []float64, alpha float64) float64 {
 	sorted := slices.Sorted(slices.Values(ps))
 	for i := len(sorted) - 1; i >= 0; i-- {
@@ -168,9 +157,8 @@ func threshold(ps []float64, alpha float64) float64 {
 	return math.Inf(-1)
 }
 
-// Fisher is the exact probability of shares as uneven as k of n and l of m where
-// nothing differs, of both sides: that of all tables with these sums which are no
-// likelier (Fisher, Journal of the Royal Statistical Society 98, 1935, p. 39).
+// FisherExact returns the two-sided p-value of Fisher's exact test for the proportions k/n and l/m
+// (Fisher, Journal of the Royal Statistical Society 98, 1935, p. 39).
 func Fisher(k, n, l, m int) float64 {
 	if n == 0 || m == 0 {
 		return 1
@@ -192,10 +180,10 @@ func Fisher(k, n, l, m int) float64 {
 	return p
 }
 
-// EnoughFor is how many of each side would tell two shares apart that were seen as k
-// of n and l of m, should they stay as they are; 0 if that many are not to be had.
+// SampleSizeToDetect returns the size of each sample at which the proportions k/n and l/m would
+// differ significantly. It returns 0 if that takes more than 500.
 func EnoughFor(k, n, l, m int, alpha float64) int {
-	if k*m == l*n { // equal shares stay equal, and nothing was seen of an empty side
+	if k*m == l*n { // equal proportions, or an empty sample
 		return 0
 	}
 	const most = 500

@@ -2,12 +2,12 @@ package strictyaml
 
 import "github.com/goccy/go-yaml/ast"
 
-// maxWritten bounds what a document has once its aliases are written out: a few that
-// hold each other make millions of values.
+// maxExpandedValues limits the number of values after alias expansion. A few nested aliases can
+// produce millions.
 const maxWritten = MaxSize
 
-// anchors are the values that a document has named so far. Written out they are values as
-// any others, and errors about them are on the line where they stand.
+// anchors expands a document's aliases. Errors in an expanded value refer to the line of its
+// anchor.
 type anchors struct {
 	doc   *Document
 	named map[string]anchored
@@ -20,7 +20,7 @@ type anchored struct {
 	size int
 }
 
-// write replaces the aliases and merge keys in a value, which it returns.
+// expand returns node with its aliases and merge keys replaced.
 func (a *anchors) write(node ast.Node) (ast.Node, error) {
 	var err error
 	switch node := node.(type) {
@@ -61,8 +61,8 @@ func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
 	return found.node, a.add(node, found.size)
 }
 
-// mapping writes out the entries of a mapping. Those that it merges do not replace its own,
-// nor each other (https://yaml.org/type/merge.html).
+// mapping expands a mapping's entries. Its own keys take precedence over merged ones, and earlier
+// merged keys over later ones (https://yaml.org/type/merge.html).
 func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
 	var own, merged []*ast.MappingValueNode
 	for _, kv := range pairs(node) {
@@ -97,7 +97,7 @@ func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
 	return ast.Mapping(node.GetToken(), false, own...), a.add(node, 1)
 }
 
-// mergeable are the entries of a mapping, or of those in a list; nil for anything else.
+// mergeable returns the entries of a mapping or a list of mappings, and nil for anything else.
 func mergeable(node ast.Node) []*ast.MappingValueNode {
 	list, ok := node.(*ast.SequenceNode)
 	if !ok {

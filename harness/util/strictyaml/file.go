@@ -2,8 +2,7 @@ package strictyaml
 
 import "path/filepath"
 
-// Dir is the directory of the file that the node is from, "" for one that is from none,
-// such as a flag's.
+// Dir returns the directory of the node's file, or "" if the node came from a flag.
 func (n Node) Dir() string {
 	if n.doc == nil || n.doc.flat {
 		return ""

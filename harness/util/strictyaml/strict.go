@@ -1,10 +1,8 @@
-// Package strictyaml decodes YAML into Go structs and refuses what it does not
-// know: an unknown field, a wrong type, a number without its unit. Each error
-// is one line that names the file, the line, the field, what was expected and
-// the nearest name.
+// Package strictyaml decodes YAML into Go structs and rejects unknown fields, wrong types and
+// numbers without a unit. Each error is one line with the file, line, field, expected value and
+// closest valid name.
 //
-// Of YAML it takes what a reader of the file understands without a manual: tags and
-// values that are missing are refused too.
+// YAML tags and null values are also rejected, to keep files easy to read.
 package strictyaml
 
 import (
@@ -23,9 +21,9 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Error is a mistake at one place of a document.
+// Error is an error at a location in a document.
 type Error struct {
-	Source string // file name, or what stands for it
+	Source string // file name or flag
 	Line   int    // 1-based; 0 when the source has no lines
 	Field  string // path of the field, such as spec.scenarios[0].params
 	Msg    string
@@ -44,25 +42,25 @@ func (e *Error) Error() string {
 
 func isBreak(r rune) bool { return r == '\n' || r == '\r' }
 
-// Document is a parsed YAML document that still knows its lines.
+// Document is a parsed YAML document with line numbers.
 type Document struct {
 	Source string
 	root   ast.Node
-	// flat: the source is no file, so its lines mean nothing.
+	// flat is true if the source is not a file and so has no line numbers.
 	flat bool
 }
 
-// MaxSize bounds a document: the parser's time grows with the square of what
-// is nested, and no file that people write comes near.
+// MaxSize is the size limit of a document, in bytes. Parsing time grows quadratically with nesting,
+// and hand-written files are much smaller.
 const MaxSize = 64 << 10
 
-// Parse reads one YAML document. An empty one, two, or bad syntax are errors.
+// Parse reads exactly one non-empty YAML document.
 func Parse(source string, text []byte) (*Document, error) {
 	return parse(&Document{Source: source}, text)
 }
 
-// ParseValue reads a value that stands alone, such as that of a flag, as a
-// document with the value under one key. Its errors name the source, no line.
+// ParseValue parses a single value, such as a flag's, as a document with that value under key. Its
+// errors have no line number.
 func ParseValue(source, key, value string) (*Document, error) {
 	d, err := parse(&Document{Source: source, flat: true}, []byte(under(key, value)))
 	if err != nil {
@@ -121,28 +119,28 @@ func (d *Document) syntaxError(err error, text []byte) error {
 	return out
 }
 
-// Decode fills v, a pointer to a struct, from the document. Fields that the
-// document does not name keep the value they had, so v may hold defaults.
+// Decode decodes the document into v, a pointer to a struct. Fields that the document omits keep
+// their values, so v may hold defaults.
 func (d *Document) Decode(v any) error {
 	return d.Root().Decode(v)
 }
 
-// Root is the document's outermost node.
+// Root returns the document's top-level node.
 func (d *Document) Root() Node { return Node{doc: d, node: d.root} }
 
-// Node is a part of a document, for fields whose type is known only later.
+// Node is a part of a document. It can be decoded later, once its type is known.
 type Node struct {
 	doc  *Document
 	node ast.Node
 	path string
-	// wrapped: the only key of this mapping is not in the document; see As.
+	// wrapped is true if WrapInKey added this mapping's only key.
 	wrapped bool
 }
 
-// IsZero says that the document had no such part.
+// IsZero reports whether the node is missing from the document.
 func (n Node) IsZero() bool { return n.node == nil }
 
-// Line is the node's line, 0 for no node and for a document without lines.
+// Line returns the node's line number, or 0 if it has none.
 func (n Node) Line() int {
 	if n.node == nil || n.doc.flat {
 		return 0
@@ -172,9 +170,8 @@ func (n Node) Index(i int) Node {
 	return Node{}
 }
 
-// At returns a node for errors about the field at a path such as
-// steps[0].setWeight: the nearest part of the document that holds the field,
-// with the path of the field itself.
+// At returns a node for reporting errors about the field at a path such as steps[0].setWeight. The
+// node has that path and the line of the closest ancestor that exists.
 func (n Node) At(path string) Node {
 	at := n
 	for part := range strings.SplitSeq(strings.ReplaceAll(path, "[", ".["), ".") {
@@ -197,8 +194,8 @@ func (n Node) At(path string) Node {
 	return out
 }
 
-// As returns a mapping with the node as the value of one key, so that a value
-// that stands alone in a document can be decoded into a struct's field.
+// WrapInKey returns the mapping {key: n}, so that a single value can be decoded into a struct
+// field.
 func (n Node) As(key string) Node {
 	if n.node == nil {
 		return n
@@ -215,7 +212,7 @@ func (n Node) child(key string, value ast.Node) Node {
 	return Node{doc: n.doc, node: value, path: join(n.path, word(key))}
 }
 
-// Errorf makes an error at the node.
+// Errorf returns an error located at the node.
 func (n Node) Errorf(format string, args ...any) error {
 	out := &Error{Field: n.path, Line: n.Line(), Msg: fmt.Sprintf(format, args...)}
 	if n.doc != nil {
@@ -224,7 +221,7 @@ func (n Node) Errorf(format string, args ...any) error {
 	return out
 }
 
-// Decode fills v from the node; see Document.Decode.
+// Decode decodes the node into v; see Document.Decode.
 func (n Node) Decode(v any) error {
 	if n.node == nil {
 		return nil
@@ -242,7 +239,7 @@ func (n Node) Decode(v any) error {
 	return nil
 }
 
-// JSON converts the node.
+// JSON returns the node encoded as JSON.
 func (n Node) JSON() ([]byte, error) {
 	var v any
 	if err := yaml.NodeToValue(n.node, &v); err != nil {
@@ -251,7 +248,7 @@ func (n Node) JSON() ([]byte, error) {
 	return json.Marshal(jsonable(v))
 }
 
-// jsonable turns maps with keys of any kind into maps that JSON knows.
+// jsonable recursively converts map keys to strings.
 func jsonable(v any) any {
 	switch v := v.(type) {
 	case map[any]any:
@@ -272,11 +269,10 @@ func jsonable(v any) any {
 	return v
 }
 
-// maxDepth bounds nesting, and so the recursion over it.
+// maxDepth limits nesting, and therefore recursion.
 const maxDepth = 64
 
-// plain refuses the parts of YAML that a drill file has no use for, and what
-// JSON cannot hold.
+// checkSupported rejects YAML features that drill files do not need or that JSON cannot represent.
 func (n Node) plain(depth int) error {
 	if depth > maxDepth {
 		return n.Errorf("nested deeper than %d levels", maxDepth)
@@ -324,12 +320,11 @@ func (n Node) plainMapping(depth int) error {
 
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 
-// Shaped is implemented by types with an UnmarshalJSON of their own, for short
-// forms, whose mappings have the fields of a struct: Shape returns the struct.
-// Mappings are then checked field by field, as any struct is.
+// Shaped is implemented by types whose UnmarshalJSON accepts both a short form and a mapping. Shape
+// returns the struct that the mapping's fields are checked against.
 type Shaped interface{ Shape() any }
 
-// check walks the node beside the type and reports the first misfit.
+// check returns the first mismatch between the node and type t.
 func (n Node) check(t reflect.Type) error {
 	if shaped, ok := shapeOf(t); ok && pairs(n.node) != nil {
 		if err := n.checkStruct(shaped); err != nil {
@@ -379,7 +374,7 @@ func (n Node) tryUnmarshal(t reflect.Type) error {
 	return nil
 }
 
-// brief is what the document has at the node, in a few words.
+// brief describes the node's value for an error message.
 func (n Node) brief() string {
 	switch n.node.(type) {
 	case *ast.SequenceNode:
@@ -457,7 +452,7 @@ func pairs(node ast.Node) []*ast.MappingValueNode {
 
 func keyOf(kv *ast.MappingValueNode) string { return kv.Key.GetToken().Value }
 
-// word is a key as part of a path; one that could be misread is quoted.
+// pathSegment formats a key for a field path, quoting it if it has special characters.
 func word(key string) string {
 	for _, r := range key {
 		if r != '-' && r != '_' && r != '/' && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
@@ -495,7 +490,7 @@ func fieldByName(t reflect.Type, name string) (reflect.StructField, bool) {
 
 func jsonName(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-	if f.Anonymous || name == "-" || f.Tag.Get("derived") != "" { // derived: filled in from other fields, nobody writes it
+	if f.Anonymous || name == "-" || f.Tag.Get("derived") != "" { // derived fields are computed, not set by the user
 		return ""
 	}
 	return name

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// UTF8 is a text without a byte order mark, which editors and shells on Windows put before
-// it, also before UTF-16.
+// ToUTF8 removes a byte order mark and converts UTF-16 to UTF-8. Windows editors and shells write
+// both.
 func UTF8(text []byte) ([]byte, error) {
 	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 	return out, err
@@ -28,12 +28,12 @@ func decoded(text []byte) ([]byte, error) {
 	return out, nil
 }
 
-// maxOpen bounds what is open at a time before the parser sees it: it takes gigabytes
-// for some ten thousand brackets.
+// maxOpen limits nesting before parsing, because the parser needs gigabytes for tens of thousands
+// of open brackets.
 const maxOpen = 1000
 
-// open is how many brackets, or lists that begin on one line, are open at a time at most.
-// Those in texts count too.
+// maxOpenBrackets returns the deepest nesting of brackets, or of lists that start on one line. It
+// also counts those inside strings.
 func open(text []byte) int {
 	now, most, dashes := 0, 0, 0
 	for _, c := range text {
@@ -52,8 +52,8 @@ func open(text []byte) int {
 	return most
 }
 
-// under is a document with a value under one key. A list of several lines stays a block, and
-// text is taken as it is given: " #" begins no comment in a flag, and "*" no alias.
+// wrapInKey returns a YAML document with value under key. A multi-line list stays a block. Plain
+// text is quoted where needed, so that " #" does not start a comment nor "*" an alias.
 func under(key, value string) string {
 	start := strings.TrimSpace(value)
 	switch {
@@ -65,8 +65,8 @@ func under(key, value string) string {
 	return key + ": " + value
 }
 
-// wholeList gives a list back the indentation of its first line, which is lost where it
-// is copied from the first dash on: then the lines that are indented least are its others.
+// restoreListIndent re-indents the first line of a list that was copied starting at its first dash,
+// to match the list's other items.
 func wholeList(value string) string {
 	first, rest, _ := strings.Cut(value, "\n")
 	least, others, next := len(value), false, 0
@@ -85,14 +85,15 @@ func wholeList(value string) string {
 			others = others && dash
 		}
 	}
-	below := strings.HasSuffix(strings.TrimSpace(first), ":") && next == least // a list in the first element
+	below := strings.HasSuffix(strings.TrimSpace(first), ":") && next == least // a list nested in the first item
 	if !strings.HasPrefix(first, "- ") || !others || below {
 		return value
 	}
 	return strings.Repeat(" ", least) + value
 }
 
-// Unseen names what is wrong with a line and does not show.
+// SyntaxHint describes an easily overlooked mistake on a line, such as a tab or a no-break space.
+// It returns a suffix for an error message, or "".
 func Unseen(text []byte, line int) string {
 	lines := strings.Split(string(text), "\n")
 	if line < 1 || line > len(lines) {

@@ -1,4 +1,4 @@
-// Package suggest finds the name that somebody meant.
+// Package suggest produces "did you mean" hints for mistyped names.
 package suggest
 
 import (
@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Hint returns `, did you mean "x"?` for the name that got abbreviates, or else
-// for the nearest one; "" when none is near enough to be meant.
+// Hint returns `, did you mean "x"?` for the name that starts with got, or else for the most
+// similar name. It returns "" if no name is similar enough.
 func Hint(got string, names []string) string {
 	if got == "" {
 		return ""
@@ -29,7 +29,7 @@ func Hint(got string, names []string) string {
 	return fmt.Sprintf(", did you mean %q?", best)
 }
 
-// distance is Levenshtein's, over bytes.
+// distance returns the Levenshtein distance between a and b, in bytes.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -1,4 +1,4 @@
-// Package yamlpos finds the line on which a field of a YAML or JSON text stands.
+// Package yamlpos finds the line number of a field in YAML or JSON text.
 package yamlpos
 
 import (
@@ -13,8 +13,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Path is a path as people write it, field by field: "spec.strategy.canary.steps[2].setWeight",
-// "metadata.annotations[example.com/owner]".
+// SplitPath splits a field path such as "spec.strategy.canary.steps[2].setWeight" or
+// "metadata.annotations[example.com/owner]" into its elements.
 func Path(field string) []string {
 	var out []string
 	for field != "" {
@@ -37,7 +37,7 @@ func Path(field string) []string {
 	return out
 }
 
-// Join is the reverse of Path.
+// JoinPath is the inverse of SplitPath.
 func Join(path []string) string {
 	var out strings.Builder
 	for _, field := range path {
@@ -54,17 +54,17 @@ func Join(path []string) string {
 	return out.String()
 }
 
-// Text is a parsed text.
+// Source is parsed YAML or JSON text with line numbers.
 type Text struct {
 	documents []*yaml.Node
 	before    int
 }
 
-// escaped finds the halves of characters as JSON writes them, which YAML does not know.
+// surrogateEscape matches JSON's UTF-16 surrogate escapes, which YAML rejects.
 var escaped = regexp.MustCompile(`\\u[dD][89a-fA-F][0-9a-fA-F]{2}`)
 
-// Parse reads a text that begins on a line of its file, from 1. In place of what cannot be
-// read it knows the documents before it.
+// Parse parses text that starts on line first (from 1) of its file. On a syntax error it also
+// returns the documents before the error.
 func Parse(text []byte, first int) (*Text, error) {
 	if bytes.Contains(text, []byte(`\u`)) {
 		text = escaped.ReplaceAll(text, []byte(`\u0020`))
@@ -81,20 +81,20 @@ func Parse(text []byte, first int) (*Text, error) {
 	}
 }
 
-// Place is where a text follows a path to.
+// Position is the result of looking up a field path.
 type Place struct {
-	// Line is that of the last field of the path that is there, from 1; 0 for an empty text.
+	// Line is the line (from 1) of the deepest existing field of the path. It is 0 for empty text.
 	Line int
-	// Depth is how many fields of the path are there.
+	// Depth is the number of path elements that exist.
 	Depth int
-	// Final: the last of them holds no fields, so that it decides the rest of the path too.
+	// Final is true if that field is not a mapping, so it overrides everything below it.
 	Final bool
-	// Block: it is a text with lines of its own, of which the first is the next one.
+	// Block is true if the value is a block scalar, whose content starts on the next line.
 	Block bool
 }
 
-// Find follows a path as far as the text goes. Of several documents, as values files may have
-// them, the last counts that decides the path.
+// Find follows path as far as it exists. If there are several documents, as in Helm values files,
+// the last one that sets the path wins.
 func (t *Text) Find(path ...string) Place {
 	var best Place
 	for _, root := range slices.Backward(t.documents) {
@@ -124,7 +124,7 @@ func follow(node *yaml.Node, path []string) Place {
 	return at
 }
 
-// target is the value that an alias stands for.
+// target resolves an alias.
 func target(node *yaml.Node) *yaml.Node {
 	if node.Kind == yaml.AliasNode && node.Alias != nil {
 		return node.Alias
@@ -132,11 +132,11 @@ func target(node *yaml.Node) *yaml.Node {
 	return node
 }
 
-// maxMerged bounds how deep mappings are merged into others: one may hold itself.
+// maxMergeDepth limits nested merge keys, because a mapping can merge itself.
 const maxMerged = 20
 
-// entry is a field of a mapping or an item of a list, nil if it has none. Of a field that is
-// there twice the last counts, and one that is merged gives way to the mapping's own
+// entry returns the line and value of a mapping field or list item, or a nil node if it is missing.
+// The last duplicate key wins, and a mapping's own keys take precedence over merged ones
 // (https://yaml.org/type/merge.html).
 func entry(node *yaml.Node, name string, merged int) (int, *yaml.Node) {
 	switch node.Kind {
@@ -164,7 +164,7 @@ func entry(node *yaml.Node, name string, merged int) (int, *yaml.Node) {
 	return 0, nil
 }
 
-// mappings are those that a merge key names, one or a list of them.
+// mappings returns the mappings that a merge key refers to.
 func mappings(node *yaml.Node) []*yaml.Node {
 	node = target(node)
 	if node.Kind != yaml.SequenceNode {

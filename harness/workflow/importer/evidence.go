@@ -1,5 +1,5 @@
-// Package importer makes recordings of what people have after an incident: the log of Argo
-// Rollouts, what kubectl printed of a watch, gauges of istiod from Prometheus or Grafana.
+// Package importer converts incident data into recordings: Argo Rollouts logs, the output of
+// `kubectl get --watch`, and istiod metrics from Prometheus or Grafana.
 package importer
 
 import (
@@ -18,36 +18,36 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A File is text in UTF-8.
+// File is an input file with UTF-8 text.
 type File struct {
 	Name string
 	Text []byte
 }
 
-// Known is what somebody says beside the files. Zero values say nothing.
+// Options holds information that the user supplies with the files. All fields are optional.
 type Known struct {
-	// Name is NAME or NAMESPACE/NAME of one Rollout among several, Revision one of its updates.
+	// Name selects a Rollout as NAME or NAMESPACE/NAME. Revision selects one of its updates.
 	Name     string
 	Revision int
 	Rollout  *rollout.Params
 	// Version is the release of Argo Rollouts.
 	Version       string
 	ConnectionAge time.Duration
-	// RequestLimit is new streams a second and istiod.
+	// RequestLimit is istiod's rate limit, in new streams per second per replica.
 	RequestLimit float64
 }
 
-// A Kind is a sort of evidence.
+// Kind is a type of input file.
 type Kind string
 
-// The kinds.
+// Supported kinds of input.
 const (
 	Log    Kind = "a log of Argo Rollouts"
 	Watch  Kind = "a watch by kubectl"
 	Gauges Kind = "gauges of istiod"
 )
 
-// signs tell kinds apart by what a file has, in this order.
+// signatures identifies a file's kind by its content. The first match wins.
 var signs = []struct {
 	Kind
 	*regexp.Regexp
@@ -94,10 +94,10 @@ func (f File) firstLine() string {
 	return fmt.Sprintf("%.60q", text)
 }
 
-// empty is a watch of a kind that the namespace has none of.
+// empty reports whether the file is blank, as it is after watching a resource with no objects.
 func (f File) empty() bool { return len(bytes.TrimSpace(f.Text)) == 0 }
 
-// KindOf says what files are. All must be of one kind.
+// KindOf detects the kind of the files, which must all have the same kind.
 func KindOf(files []File) (Kind, error) {
 	var out Kind
 	for _, f := range files {
@@ -118,24 +118,24 @@ func KindOf(files []File) (Kind, error) {
 	return out, nil
 }
 
-// account is what files tell.
+// parsedInput is the content of a recording, as extracted from the input files.
 type account struct {
 	scenario scenario.Scenario
 	params   any
-	// about is its subject, limits what a reader should know of its resolution.
+	// about names the workload, and limits describes the precision of the data.
 	about, limits string
-	// version is that of Argo Rollouts, if it is known.
+	// version is the Argo Rollouts version, if known.
 	version string
 	base    time.Time
-	// write writes the facts, and closes the recording.
+	// write writes the records and closes the recording.
 	write func(*recording.Writer) error
 }
 
-// Drill is that of all that is imported.
+// DrillName is the drill name of all imported recordings.
 const Drill = "import"
 
-// Record returns a recording of the files, made by that version of reckon, and its header.
-// The error wraps seen.ErrNothing where nothing happens in them.
+// Import converts the files into a recording and returns its header and content. reckon is the
+// version to put into the header. The error wraps infer.ErrNothing if nothing happens in the files.
 func Record(files []File, known Known, reckon string) (recording.Header, []byte, error) {
 	kind, err := KindOf(files)
 	if err != nil {
@@ -177,16 +177,17 @@ func record(h recording.Header, write func(*recording.Writer) error) ([]byte, er
 	return out.Bytes(), err
 }
 
-// facts are those of a recording, in order.
+// recordList holds a recording's records in order.
 type facts []recording.Fact
 
-// add puts one behind the others. Stamps are coarse, and the order is exact.
+// add appends a record. It keeps times strictly increasing, because the input's order is more
+// precise than its timestamps.
 func (all *facts) add(at time.Duration, f recording.Fact) {
 	f.T = max(int64(at), all.end())
 	*all = append(*all, f)
 }
 
-// end is just after the last one.
+// end returns a time just after the last record.
 func (all facts) end() int64 {
 	if len(all) == 0 {
 		return 0
@@ -215,7 +216,8 @@ func names(files []File) string {
 	return strings.Join(out, ", ")
 }
 
-// choose finds the one among Rollouts, each NAMESPACE/NAME, that is meant.
+// choose returns the one Rollout in all (NAMESPACE/NAME) that matches name. An empty name matches
+// any.
 func choose(files []File, all []string, name string) (string, error) {
 	all = slices.Compact(slices.Sorted(slices.Values(all)))
 	meant := slices.DeleteFunc(slices.Clone(all), func(one string) bool { return name != "" && one != name && !strings.HasSuffix(one, "/"+name) })

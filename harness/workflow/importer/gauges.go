@@ -12,10 +12,10 @@ import (
 	"reckon.dev/reckon/scenarios/imported"
 )
 
-// longest is the time that gauges may cover: the model plays every connection of it.
+// maxTimeSpan limits the imported time range, because the model simulates every connection in it.
 const longest = 24 * time.Hour
 
-// readGauges tells which replicas there were when, and how uneven they were.
+// readGauges derives istiod's replicas and their connection imbalance over time.
 func readGauges(files []File, known Known) (account, error) {
 	all, notes := table{}, []string(nil)
 	for _, f := range files {
@@ -59,7 +59,8 @@ func readGauges(files []File, known Known) (account, error) {
 	return account{scenario: imported.Gauges{}, params: g.Fleet, about: "istiod", limits: limits, base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 
-// whole are the times with any connection at which no pod lacks that is there before and after.
+// completeTimes returns the times that have connections and no gap in any pod's series, and the
+// number of pods.
 func (t table) whole() (times []int64, pods int) {
 	times = slices.Sorted(maps.Keys(t))
 	first, last := map[string]int64{}, map[string]int64{}
@@ -88,7 +89,7 @@ func total(row map[string]int) (n int) {
 	return n
 }
 
-// gauges follow the readings.
+// gauges accumulates the scenario's parameters and records, one sample at a time.
 type gauges struct {
 	imported.Fleet
 	facts  facts
@@ -119,6 +120,6 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 	g.before = row
 }
 
-// restarted says that a pod has lost its connections at once, as one does that ran out of memory.
-// Their ages alone bring it down to the mean, and no further.
+// restarted reports whether a pod lost most of its connections at once, as after an OOM kill.
+// Connection aging alone never takes a pod below the mean.
 func restarted(before, now, mean int) bool { return before >= 10 && 4*now < min(before, mean) }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// A line is one of the controller's log.
+// line is one entry of the controller's log.
 type line struct {
 	Time               time.Time
 	Msg                string
@@ -206,7 +206,7 @@ func parseObject(raw json.RawMessage, fields map[string]json.RawMessage, outer t
 	return []line{l}
 }
 
-// field is one of logrus' text format.
+// field matches a key=value pair in logrus's text format.
 var field = regexp.MustCompile(`(\w+)=("(?:[^"\\]|\\.)*"|\S*)`)
 
 // parseLine reads a line in either --logformat, after any prefix. It returns nothing for other

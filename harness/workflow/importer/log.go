@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/scenarios/imported"
 )
 
-// What the controller says at level info, from v1.7 to v1.10.
+// Messages that Argo Rollouts v1.7 to v1.10 logs at level info.
 var (
 	starts    = regexp.MustCompile(`Argo Rollouts (?:controller )?starting.*?(v\d+\.\d+\.\d+)`)
 	updated   = regexp.MustCompile(`^` + updateMessage + ` (\d+)`)
@@ -33,7 +33,7 @@ const (
 	inWindow      = "Rollback within the window"
 )
 
-// readLog tells one update of one Rollout.
+// readLog extracts one update of one Rollout from controller logs.
 func readLog(files []File, known Known) (account, error) {
 	all, err := linesOf(files)
 	if err != nil {
@@ -71,7 +71,7 @@ func readLog(files []File, known Known) (account, error) {
 	}, nil
 }
 
-// updateIn finds the lines from an update to the next; unless somebody says otherwise, of the last.
+// updateIn returns the log lines of the requested update, by default the last one.
 func updateIn(files []File, all []line, known Known) (lines []line, revision int, err error) {
 	var rollouts []string
 	for _, l := range all {
@@ -105,7 +105,7 @@ func updateIn(files []File, all []line, known Known) (lines []line, revision int
 	return updates[revision], revision, nil
 }
 
-// numbers are the groups of a match, nil if there is none.
+// numbers returns the capture groups of a match as integers, or nil if there is no match.
 func numbers(re *regexp.Regexp, text string) []int {
 	var out []int
 	for i, group := range re.FindStringSubmatch(text) {
@@ -116,18 +116,20 @@ func numbers(re *regexp.Regexp, text string) []int {
 	return out
 }
 
-// A teller goes through the lines of an update twice: loads are by replicas, which show at the end.
+// logParser reads an update's lines twice, because the load per pod depends on the replica count,
+// which appears only at the end.
 type teller struct {
 	imported.Update
 	facts facts
-	// fromNothing: the canary had no pods before.
+	// fromNothing is true if the canary started with zero pods.
 	fromNothing bool
-	// counts are those of the status, as far as patches told. Over: they tell the canary's pods no more.
+	// counts holds the replica counts from status patches. Once over is true, they no longer reveal
+	// the canary's pods.
 	counts map[string]int
 	over   bool
 }
 
-// survey finds what kind of update it is.
+// classify uses one line to determine the kind of update.
 func (t *teller) survey(l line) {
 	if t.Promoted != "" {
 		return
@@ -149,26 +151,27 @@ func (t *teller) survey(l line) {
 	}
 }
 
-// conclude settles what the survey leaves open.
+// conclude fills in what classify could not determine.
 func (t *teller) conclude() {
 	if !t.fromNothing {
 		t.Disturbed = cmp.Or(t.Disturbed, "the version had pods before, and the log does not say how many")
 	}
-	if t.Promoted == "" { // its size was one on the way
+	if t.Promoted == "" { // the last size seen was an intermediate one
 		t.Replicas = 0
 	}
 	if t.Replicas == 0 && t.Rollout != nil {
 		t.Replicas = t.Rollout.Replicas
 	}
 	for _, name := range []string{"replicas", "updatedReplicas", "availableReplicas"} {
-		t.counts[name] = t.Replicas // of a Rollout at rest: patches have what changes
+		t.counts[name] = t.Replicas // start from steady state; patches hold only changes
 	}
 }
 
-// tell records a line, and what it says.
+// recordLine records a log line and the samples derived from it.
 func (t *teller) tell(at time.Duration, l line) {
 	t.facts.add(at, recording.Fact{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
-	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] { // pods that are not available may be its own
+	// unavailable pods may now belong to another revision
+	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true
 	}
 	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") && !slices.Contains(t.Weights, n[0]) {
@@ -177,7 +180,7 @@ func (t *teller) tell(at time.Duration, l line) {
 	if completed.MatchString(l.Msg) && !t.over {
 		t.over, t.Loads = true, t.Replicas > 0 && len(t.Weights) > 0
 	}
-	// A pass that reads an old status tells of a change again: only the first "Previous" is news.
+	// A reconcile with a stale status logs a change again, so use only the first "Previous".
 	if n := numbers(weighed, l.Msg); n != nil && (len(t.Weights) == 0 || strings.HasPrefix(l.Msg, "New")) {
 		if len(t.Weights) == 0 && n[0] > 0 {
 			t.Disturbed, t.over = "another update was on its way", true
@@ -191,7 +194,7 @@ func (t *teller) tell(at time.Duration, l line) {
 	}
 }
 
-// count takes in a merge patch of the status, in which null is 0.
+// count applies a merge patch of the status, in which null means 0.
 func (t *teller) count(at time.Duration, patch map[string]any) {
 	for name := range t.counts {
 		if value, changed := patch[name]; changed {

@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// A table has the connections of each pod, by Unix time in milliseconds.
+// table holds each pod's connection count, by Unix time in milliseconds.
 type table map[int64]map[string]int
 
-// mostConnections is beyond any istiod: such numbers are bytes, or a counter's.
+// maxConnections is more than any istiod serves. A larger value must be a byte count or a counter.
 const mostConnections = 100_000
 
 // seriesID identifies a series. pilot_xds has one for each pod and each version of the proxies.
@@ -97,7 +97,7 @@ func tableOf(f File) (t table, notes []string, err error) {
 	return b.table, notes, nil
 }
 
-// podLabels name a pod, the best first.
+// podLabels lists the labels that can name a pod, in order of preference.
 var podLabels = []string{"pod", "pod_name", "kubernetes_pod_name", "instance"}
 
 // readMatrix reads the response to a range query, its data alone, or its result alone as promtool
@@ -211,10 +211,11 @@ func (b *tableBuilder) readCSV(f File) error {
 	})
 }
 
-// millis reads a raw time or a formatted one. Only differences count, so any zone will do.
+// millis parses a numeric or formatted time as Unix milliseconds. The time zone is irrelevant,
+// because only differences are used.
 func millis(text string) (int64, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-		if n < 1e11 { // milliseconds would be before 1974
+		if n < 1e11 { // seconds; as milliseconds it would be before 1974
 			n *= 1000
 		}
 		return n, nil

@@ -24,13 +24,13 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// resources are those that tell of a Rollout, by kind.
+// resources maps the kinds that describe a Rollout to their resource names.
 var resources = map[string]string{
 	"Rollout": runner.Rollouts, "ReplicaSet": runner.ReplicaSets, "Service": runner.Services, "VirtualService": runner.VirtualServices,
 	"DestinationRule": runner.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": runner.AnalysisRuns, "Pod": runner.Pods,
 }
 
-// readWatch tells what `reckon watch` would have.
+// readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
 func readWatch(files []File, known Known) (account, error) {
 	states, cut, err := statesOf(files)
 	if err != nil {
@@ -47,7 +47,8 @@ func readWatch(files []File, known Known) (account, error) {
 	return a, nil
 }
 
-// describeStates builds the account of a watch. cut is why the states end early, if they do.
+// describeStates infers the moves from watched objects. cut explains why the states end early, if
+// they do.
 func describeStates(files []File, states []recording.Object, known Known, cut string) (account, error) {
 	unseen := map[string]string{}
 	for _, resource := range resources {
@@ -94,7 +95,8 @@ func describeStates(files []File, states []recording.Object, known Known, cut st
 	}, nil
 }
 
-// routesEndEarly: the controller writes a weight to the route, and then to the status.
+// routesEndEarly reports whether the VirtualService watch stopped before the Rollout's. The
+// controller writes each weight to the route first, so the status cannot keep changing without it.
 func routesEndEarly(states []recording.Object, rollout string) bool {
 	var weights []int32
 	for _, o := range slices.Backward(states) {
@@ -112,7 +114,7 @@ func routesEndEarly(states []recording.Object, rollout string) bool {
 	return false
 }
 
-// truncation is the place where a file ends within an object, as it can after Ctrl-C.
+// truncation is the location where a file ends within an object, as it can after Ctrl-C.
 type truncation struct {
 	file string
 	line int
@@ -124,7 +126,7 @@ func (t *truncation) String() string {
 	return fmt.Sprintf("%s ends within an object (line %d)", t.file, t.line)
 }
 
-// statesOf returns the states in all files in the order of the store, and the earliest truncation.
+// statesOf returns the objects of all files in resourceVersion order, and the earliest truncation.
 func statesOf(files []File) (out []recording.Object, earliest *truncation, err error) {
 	for _, f := range files {
 		states, cut, err := readStates(f)
@@ -168,7 +170,7 @@ func readStates(f File) (out []recording.Object, cut *truncation, err error) {
 	}
 }
 
-// appendStates takes an event, a list or an object.
+// appendStates appends the objects in a watch event, a list or a single object.
 func appendStates(out []recording.Object, raw json.RawMessage, change recording.Change) ([]recording.Object, error) {
 	var v struct {
 		Kind, Type string
@@ -211,11 +213,12 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	return append(out, o), err
 }
 
-// stamp is a time that was over when an object was stored.
+// stamp matches timestamps that are no later than the object's write.
 var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
 
-// timed gives each state the latest time that it or an earlier one carries, as kubectl prints none.
-// What was there before the Rollout's first change may be months old: time begins with that.
+// assignTimes gives each state the latest timestamp in it or any earlier state, because kubectl
+// prints no event times. The recording starts at the Rollout's first change, since existing objects
+// may be months old.
 func timed(states []recording.Object, rollout string) (all facts, base time.Time) {
 	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
 	for i, o := range states {

@@ -1,5 +1,5 @@
-// Package await is for tests that wait. How fast a machine is decides nothing: only the
-// deadline of the whole test binary ends a wait, early enough for clean-ups.
+// Package await lets tests wait without fixed timeouts, so that they pass on slow machines. A wait
+// fails shortly before the test binary's deadline, leaving time for cleanup.
 package await
 
 import (
@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Until polls until ok: for what nothing announces.
+// Until polls until ok returns true. Use it if there is no event to wait for.
 func Until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	// Who has waited for long asks less often, and leaves the processor to what is awaited.
+	// Back off gradually, to leave the CPU to the code under test.
 	begin := time.Now()
 	for ctx := Context(t); !ok(); time.Sleep(5*time.Millisecond + min(time.Since(begin)/50, 45*time.Millisecond)) {
 		if ctx.Err() != nil {
@@ -21,7 +21,7 @@ func Until(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// Context is the test's, and ends a little before the test binary does.
+// Context returns the test's context, which is canceled shortly before the test binary's deadline.
 func Context(t testing.TB) context.Context {
 	t.Helper()
 	test, ok := t.(interface{ Deadline() (time.Time, bool) })

@@ -1,4 +1,4 @@
-// Package measure is what the benchmarks share.
+// Package measure provides timing and memory helpers for benchmarks.
 package measure
 
 import (
@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// Numbers are measurements of one and the same thing.
+// Samples holds repeated measurements of one quantity.
 type Numbers []float64
 
-// Time adds the seconds that a function takes.
+// Time runs f and appends its duration in seconds.
 func (n *Numbers) Time(f func()) {
 	begin := time.Now()
 	f()
 	*n = append(*n, time.Since(begin).Seconds())
 }
 
-// Times multiplies every number, for another unit.
+// Scaled returns the samples multiplied by factor, to convert units.
 func (n Numbers) Times(factor float64) Numbers {
 	out := slices.Clone(n)
 	for i := range out {
@@ -29,7 +29,7 @@ func (n Numbers) Times(factor float64) Numbers {
 	return out
 }
 
-// Median is the middle one, 0 of none.
+// Median returns the median, or 0 if there are no samples.
 func (n Numbers) Median() float64 {
 	if len(n) == 0 {
 		return 0
@@ -42,8 +42,7 @@ func (n Numbers) Median() float64 {
 	return (sorted[middle-1] + sorted[middle]) / 2
 }
 
-// Report reports the median as the benchmark's metric of that name and logs it
-// with its range.
+// Report reports the median as the named benchmark metric and logs the range.
 func (n Numbers) Report(b *testing.B, name string) {
 	b.Helper()
 	b.ReportMetric(n.Median(), name)
@@ -52,13 +51,11 @@ func (n Numbers) Report(b *testing.B, name string) {
 	}
 }
 
-// HideTime takes the line "ns/op" from a benchmark whose operations are not
-// what it is about.
+// HideTime suppresses the ns/op metric of a benchmark for which it is meaningless.
 func HideTime(b *testing.B) { b.ReportMetric(0, "ns/op") }
 
-// Heap watches the heap, garbage included, until the returned function is
-// called, which gives by how many MB it grew at most. Memory that is garbage at
-// the begin is not counted.
+// WatchHeap samples the heap size, including garbage. The returned function stops sampling and
+// returns the peak growth in MB. Garbage that exists at the start is not counted.
 func Heap() (grown func() float64) {
 	runtime.GC()
 	base := heapBytes()
@@ -86,8 +83,8 @@ func heapBytes() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// CPU is the processor time of this process so far. On a busy machine
-// it says more than the wall clock.
+// CPUTime returns the CPU time that this process has used. On a busy machine it is more reliable
+// than wall time.
 func CPU() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

@@ -1,5 +1,5 @@
-// Package tier tells tests how much this run wants of them, and where the programs are that
-// they start. The Makefile sets all of it; plain `go test` runs what needs no cluster.
+// Package tier selects which tests run and locates the binaries that they start. The Makefile sets
+// its environment variables. A plain `go test` runs only tests that need no cluster.
 package tier
 
 import (
@@ -8,24 +8,24 @@ import (
 	"testing"
 )
 
-// Tier is a set of tests. Each has those before it.
+// Tier is a set of tests. Each tier includes the lower ones.
 type Tier int
 
-// The tiers.
+// Test tiers, from fastest to slowest.
 const (
-	Quick Tier = iota // all that needs no cluster, and one real run of each kind
-	Long              // each fault of a real run once, istiod, a cluster of somebody's: before a change lands
-	Wide              // all their variations, every recording, and what compiles other controllers
+	Quick Tier = iota // tests without a cluster, and one real run of each kind
+	Long              // each fault once, istiod and live clusters; run before merging
+	Wide              // all variations, all recordings, and builds of other controllers
 )
 
 var names = []string{Quick: "quick", Long: "long", Wide: "wide"}
 
-// Wanted is whether this run has the tier's tests.
+// Enabled reports whether this test run includes the tier.
 func (r Tier) Wanted() bool {
 	return r == Quick || int(r) <= slices.Index(names, os.Getenv("RECKON_TEST_TIER"))
 }
 
-// Need skips a test where its tier is not wanted.
+// SkipUnlessEnabled skips the test unless the tier is enabled.
 func (r Tier) Need(t testing.TB) {
 	t.Helper()
 	if !r.Wanted() {
@@ -33,19 +33,21 @@ func (r Tier) Need(t testing.TB) {
 	}
 }
 
-// Binaries is the directory of etcd, Kubernetes and kwok. Without one the test is skipped.
+// BinariesDir returns the directory of the etcd, Kubernetes and kwok binaries. It skips the test if
+// that is not configured.
 func Binaries(t testing.TB) string {
 	t.Helper()
 	return given(t, "RECKON_TEST_BINARIES", "test")
 }
 
-// Reckon is the built program. Without one the test is skipped.
+// ReckonPath returns the path of the reckon binary. It skips the test if that is not configured.
 func Reckon(t testing.TB) string {
 	t.Helper()
 	return given(t, "RECKON", "test")
 }
 
-// Kind is the built program where real nodes are wanted. Elsewhere the test is skipped.
+// ReckonPathForKind is like ReckonPath, but skips the test unless tests on kind clusters are
+// enabled.
 func Kind(t testing.TB) string {
 	t.Helper()
 	return given(t, "RECKON_TEST_KIND", "test-kind")

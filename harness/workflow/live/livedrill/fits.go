@@ -13,7 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// fits refuses a Rollout that is no place for a drill now.
+// checkPreconditions returns an error if the drill must not run on the Rollout in its current
+// state.
 func (d *Drill) fits(o *unstructured.Unstructured, now *infer.Standing) error {
 	name := d.Namespace + "/" + d.Name
 	if why, pulled := o.GetAnnotations()[StopAnnotation]; pulled {
@@ -29,7 +30,7 @@ func (d *Drill) fits(o *unstructured.Unstructured, now *infer.Standing) error {
 		return trust.Refuse("%s has no replicas: there is nothing to drill", name)
 	}
 	for i, m := range d.Script {
-		r, _ := reachOf(m) // Tier has checked it
+		r, _ := reachOf(m) // checked by RequiredTier
 		_, refers, _ := unstructured.NestedMap(o.Object, "spec", "workloadRef")
 		switch {
 		case r.field == nil:
@@ -94,7 +95,7 @@ func gitOpsOwner(o *unstructured.Unstructured) *gitOpsMatch {
 	return nil
 }
 
-// managers are who has written to the object, but for ourselves.
+// managers returns the object's field managers other than Reckon.
 func managers(o *unstructured.Unstructured) []string {
 	out := []string{}
 	for _, f := range o.GetManagedFields() {
@@ -106,7 +107,7 @@ func managers(o *unstructured.Unstructured) []string {
 	return slices.Compact(out)
 }
 
-// doubts are conditions without which a roll-back shows little of what it does elsewhere.
+// rollbackCaveats lists reasons why a rollback of this Rollout says little about production.
 func doubts(p *rollout.Params) []string {
 	if !slices.ContainsFunc(p.Script, func(m rollout.Move) bool { return m.Word == rollout.RollBack }) {
 		return nil
@@ -144,6 +145,6 @@ func newerReplicaSets(w rollouts.World) (n int) {
 	return n
 }
 
-// patience is how long a drill waits for an old version to go, in seconds; see the
+// maxScaleDownWait is how many seconds a drill waits for an old version to scale down; see the
 // scenario's README.
 const patience = 60

@@ -17,19 +17,19 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// A Journal says what a drill found of a Rollout's spec, and what it put there. It is on
-// the disk before anything is written to the cluster.
+// Journal is the undo log for a Rollout's spec: the original value of each changed field and the
+// values that the drill wrote. It is saved to disk before every write to the cluster.
 type Journal struct {
-	// Cluster is the UID of its kube-system.
+	// Cluster is the UID of the kube-system namespace.
 	Cluster   string `json:"cluster"`
 	Context   string `json:"context"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	// UID is the Rollout's: one that was made anew is another.
+	// UID is the Rollout's UID, which reveals whether it was recreated.
 	UID string `json:"uid"`
 	// Version is the release of Argo Rollouts.
 	Version string `json:"version"`
-	// Hash is that of the template that was found.
+	// Hash is the original pod template hash.
 	Hash   string  `json:"hash"`
 	Fields []Field `json:"fields"`
 
@@ -37,22 +37,22 @@ type Journal struct {
 	lock *filelock.Lock
 }
 
-// A Field is one of the spec. Values are as the API server has them.
+// JournalField is a changed field of the spec. Its values are in the API server's JSON form.
 type Field struct {
 	Path []string `json:"path"`
-	// Found is null where the field was not there.
+	// Original is null if the field was not set.
 	Found json.RawMessage `json:"found"`
-	// Wrote are all values that we put there.
+	// Written lists every value that the drill wrote.
 	Wrote []json.RawMessage `json:"wrote"`
 }
 
-// ErrBusy is returned for a Rollout that another process drills.
+// ErrBusy means that another process is running a drill on the Rollout.
 var ErrBusy = errors.New("another drill is at work on it")
 
-// begin makes the journal of a Rollout.
+// begin creates the journal's directory and locks the journal.
 func (j *Journal) begin(dir string) error {
 	j.path = filepath.Join(dir, j.Cluster, j.Namespace+"."+j.Name+".json")
-	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil { // templates may hold what is nobody's business
+	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil { // pod templates may contain secrets
 		return err
 	}
 	return j.hold()
@@ -75,7 +75,7 @@ func (j *Journal) save() error {
 	return atomicfile.WriteFile(j.path, append(raw, '\n'))
 }
 
-// end removes the journal: nothing of ours is left.
+// end deletes the journal. Call it once all changes are undone.
 func (j *Journal) end() error {
 	err := os.Remove(j.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -87,7 +87,7 @@ func (j *Journal) end() error {
 // maxJournalSize is far above the few API objects of at most 1.5 MiB that a journal holds.
 const maxJournalSize = 64 * bounded.MiB
 
-// Journals are those of a cluster that drills left.
+// LoadJournals reads the journals of a cluster's unfinished drills.
 func Journals(dir, cluster string) ([]*Journal, error) {
 	files, err := filepath.Glob(filepath.Join(dir, cluster, "*.json"))
 	if err != nil {
@@ -108,7 +108,8 @@ func Journals(dir, cluster string) ([]*Journal, error) {
 	return out, nil
 }
 
-// note takes down a value that is about to be written, and what was there before the first.
+// recordWrite saves a value that is about to be written. On a field's first write it also saves the
+// original value.
 func (j *Journal) note(path []string, now, next any) error {
 	i := j.field(path)
 	if i < 0 {
@@ -127,12 +128,13 @@ func (j *Journal) note(path []string, now, next any) error {
 	return j.save()
 }
 
-// field is the index of one, -1 before it was written.
+// field returns the index of the field at path, or -1 if it has not been written.
 func (j *Journal) field(path []string) int {
 	return slices.IndexFunc(j.Fields, func(f Field) bool { return slices.Equal(f.Path, path) })
 }
 
-// template is the one that was found, as it was written there; nil for that of another hash.
+// template returns the original pod template if it has the given hash and was changed. Otherwise it
+// returns nil.
 func (j *Journal) template(hash string) any {
 	i := j.field(templateField)
 	if i < 0 || hash != j.Hash {
@@ -140,7 +142,7 @@ func (j *Journal) template(hash string) any {
 	}
 	var out any
 	if err := json.Unmarshal(j.Fields[i].Found, &out); err != nil {
-		panic(err) // it was JSON
+		panic(err) // marshaled by recordWrite
 	}
 	return out
 }
@@ -153,7 +155,8 @@ func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []Field
 	})
 }
 
-// whose says whether a field has the value that was found, one of ours, or another.
+// ownerOf classifies a field's current value as original, written by Reckon or written by another
+// client.
 func (f Field) whose(now any) owner {
 	switch {
 	case same(f.Found, now):

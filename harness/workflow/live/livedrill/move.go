@@ -21,19 +21,20 @@ var (
 	replicasField = []string{"spec", "replicas"}
 )
 
-// statusWords are commands, which write the status alone.
+// statusCommands are the moves that write only the Rollout's status.
 var statusWords = []string{rollout.Promote, rollout.PromoteFull, rollout.SkipStep, rollout.SkipAll, rollout.Abort, rollout.Retry}
 
-// A reach is what a move writes.
+// moveScope describes what a move writes and the trust tier that it needs.
 type reach struct {
 	tier trust.Tier
-	// resource is what is patched, "" where nothing is.
+	// resource is the patched resource, or "" if the move writes nothing.
 	resource string
-	// field is that of the spec.
+	// field is the path of the changed spec field, if any.
 	field []string
 }
 
-// reachOf says what a move writes. The error is for moves that only a cluster of ours can have.
+// scopeOf returns what a move writes. It fails for moves that work only on clusters managed by
+// Reckon.
 func reachOf(m rollout.Move) (reach, error) {
 	spec := func(field []string) (reach, error) { return reach{trust.Template, runner.Rollouts, field}, nil }
 	switch {
@@ -62,7 +63,7 @@ func reachOf(m rollout.Move) (reach, error) {
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.
 func changesSpec(s rollout.Script) bool {
 	return slices.ContainsFunc(s, func(m rollout.Move) bool {
-		r, _ := reachOf(m) // checked by Tier
+		r, _ := reachOf(m) // checked by RequiredTier
 		return r.field != nil
 	})
 }
@@ -92,11 +93,11 @@ func instruction(m rollout.Move) string {
 	return change
 }
 
-// ErrNoSteps: there is no step that a move could change.
+// ErrNoSteps means that the Rollout has no setWeight step to remove.
 var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
 
-// stepsAfter are the steps that a move leaves, of those that there are. Steps of kinds that the model
-// only passes stay as they are.
+// stepsAfter returns the canary steps that result from applying m to now. Dropping a weight leaves
+// all other steps unchanged.
 func stepsAfter(m rollout.Move, now []any) ([]any, error) {
 	if m.Steps != nil {
 		raw, err := json.Marshal(runner.StepsOf(m.Steps.Model()))
@@ -114,10 +115,11 @@ func stepsAfter(m rollout.Move, now []any) ([]any, error) {
 	return nil, ErrNoSteps
 }
 
-// drillAnnotation makes a template another one, of the same program.
+// drillAnnotation is added to the pod template to trigger an update without changing the
+// containers.
 const drillAnnotation = "reckon.dev/drill"
 
-// updated is a template of the same program that the controller takes for a new version.
+// updated returns a copy of template that differs only in drillAnnotation.
 func updated(template map[string]any, id string) map[string]any {
 	out := clone(template)
 	meta := mapping(out, "metadata")
@@ -125,14 +127,15 @@ func updated(template map[string]any, id string) map[string]any {
 	return out
 }
 
-// undone is the template of a ReplicaSet as `kubectl argo rollouts undo` takes it.
+// undone returns a ReplicaSet's template without the hash label, as `kubectl argo rollouts undo`
+// does.
 func undone(template map[string]any) map[string]any {
 	out := clone(template)
 	delete(mapping(mapping(out, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
 	return out
 }
 
-// mapping is a field that is one, made where it is not there.
+// ensureMap returns the map at field, creating it if needed.
 func mapping(of map[string]any, field string) map[string]any {
 	if out, ok := of[field].(map[string]any); ok {
 		return out
@@ -142,11 +145,11 @@ func mapping(of map[string]any, field string) map[string]any {
 	return out
 }
 
-// clone copies what came from JSON.
+// clone returns a deep copy of decoded JSON.
 func clone(v map[string]any) map[string]any {
 	raw, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // it came from JSON
+		panic(err) // decoded JSON always marshals
 	}
 	out := map[string]any{}
 	if err := json.Unmarshal(raw, &out); err != nil {
@@ -155,5 +158,5 @@ func clone(v map[string]any) map[string]any {
 	return out
 }
 
-// pointer is a field's path in a JSON patch.
+// pointer returns the JSON pointer for a field path.
 func pointer(field []string) string { return "/" + strings.Join(field, "/") }

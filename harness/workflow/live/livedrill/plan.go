@@ -1,5 +1,5 @@
-// Package livedrill plays the moves of the scenario rollout on a Rollout that is somebody's:
-// what a plan has shown, and nothing else, and puts back what it changed.
+// Package livedrill runs a script of moves on a Rollout in the user's own cluster. It makes only
+// the writes listed in an approved plan, and undoes them afterward.
 package livedrill
 
 import (
@@ -26,32 +26,33 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A Drill is a script for a Rollout that is somebody's.
+// Drill is a script to run on an existing Rollout.
 type Drill struct {
 	livewatch.Run
 	Name   string
 	Script rollout.Script
-	// Journals is the directory that says what was changed.
+	// JournalDir is the directory of the undo journals.
 	Journals string
 	// AllowDrift permits changing the spec of a Rollout that Argo CD or Flux manages.
 	AllowDrift bool
 }
 
-// A Plan is all that a drill does, and what comes of it by the model.
+// Plan lists everything that a drill will do, with the predicted effects.
 type Plan struct {
 	Drill   string `json:"drill"`
 	Context string `json:"context"`
 	Server  string `json:"server"`
-	// Cluster is the UID of its kube-system.
+	// Cluster is the UID of the kube-system namespace.
 	Cluster string `json:"cluster"`
 	Rollout string `json:"rollout"`
 	// Version is the release of Argo Rollouts.
 	Version  string `json:"argoRollouts"`
 	Replicas int    `json:"replicas"`
-	// Template is the hash of the version that is there, and Spec a digest of the Rollout's.
+	// Template is the current pod template hash, and Spec is a digest of the Rollout's spec.
 	Template string `json:"template"`
 	Spec     string `json:"spec"`
-	// Writes are all that there will be, and Managers who else writes to the Rollout.
+	// Writes lists every write that the drill may make. Managers lists the Rollout's other field
+	// managers.
 	Writes   []trust.Write `json:"writes"`
 	Managers []string      `json:"managers"`
 	Moves    []Step        `json:"moves"`
@@ -62,7 +63,7 @@ type Plan struct {
 	Gate  judge.Gate `json:"gate"`
 }
 
-// A Step is a move with what it leaves if nothing follows on it.
+// PlanStep is one move of a plan and its predicted result.
 type Step struct {
 	Move string `json:"move"`
 	// Until is the minimum canary weight, in percent, at which the next step starts.
@@ -71,10 +72,10 @@ type Step struct {
 	Seconds int `json:"seconds"`
 	// Skipped reports that the step is predicted to have nothing to act on.
 	Skipped bool `json:"skipped,omitempty"`
-	// Writes is the field that it changes, "status" for a command; "" where somebody else makes it.
+	// Writes is the changed field, "status" for a command, or "" if Reckon writes nothing.
 	Writes string `json:"writes,omitempty"`
 	By     string `json:"by"`
-	// Left is where the Rollout comes to rest if Reckon dies then.
+	// IfInterrupted is the state that the Rollout reaches if Reckon exits after this step.
 	Left Rest `json:"left"`
 }
 
@@ -98,25 +99,26 @@ func (p *Plan) Duration() (total time.Duration) {
 	return total
 }
 
-// A Rest is how a Rollout lies still. Versions are hashes of templates; one that is not made
-// yet is called by its number.
+// SteadyState describes a Rollout once its controller is idle. Versions are pod template hashes, or
+// "new" and a number for a template that does not exist yet.
 type Rest struct {
 	Stable  string `json:"stable"`
 	Wanted  string `json:"wanted"`
 	Weight  int    `json:"weight"`
 	Aborted bool   `json:"aborted,omitempty"`
-	// Unsafe are guards that stay broken.
+	// Unsafe lists the guards that remain exceeded.
 	Unsafe []string `json:"unsafe,omitempty"`
 }
 
-// Worst is what the model predicts of a guard, by the number of replicas.
+// GuardForecast holds a guard's predicted worst value for several replica counts.
 type Worst struct {
 	Guard string  `json:"guard"`
 	Limit float64 `json:"limit"`
 	At    []At    `json:"at"`
 }
 
-// At is a value at a number of replicas, which somebody has for a reason.
+// ForecastPoint is a guard's worst value at one replica count. Reason explains why that count was
+// chosen.
 type At struct {
 	Replicas int     `json:"replicas"`
 	Why      string  `json:"why"`
@@ -146,7 +148,8 @@ func digest(v any) string {
 // StopAnnotation on a Rollout stops a running drill and prevents new ones.
 const StopAnnotation = "reckon.dev/stop"
 
-// Tier is how far a script goes. The error names a move that cannot be made.
+// RequiredTier returns the trust tier that a script needs. It fails if a move is not supported on a
+// live cluster.
 func Tier(s rollout.Script) (trust.Tier, error) {
 	out := trust.Watch
 	for i, m := range s {
@@ -161,12 +164,12 @@ func Tier(s rollout.Script) (trust.Tier, error) {
 	return out, nil
 }
 
-// ReadRights returns the permissions to watch a site and to plan drills there.
+// ReadPermissions returns the RBAC permissions to watch a site and to plan drills there.
 func ReadRights(site livewatch.Site) []trust.Right {
 	return append(site.Rights(), trust.Right{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
 }
 
-// Rights are those that a script takes, with what Reckon reads.
+// RequiredPermissions returns the RBAC permissions to run a script, including those to read.
 func Rights(namespace, name string, s rollout.Script) []trust.Right {
 	out := ReadRights(livewatch.Site{Namespace: namespace})
 	for _, w := range writesOf(namespace, name, s) {
@@ -175,11 +178,12 @@ func Rights(namespace, name string, s rollout.Script) []trust.Right {
 	return out
 }
 
-// writesOf are those of a script. Where it changes the spec, the way out may take a command.
+// writesOf returns the writes that a script may make. A spec change also needs status writes,
+// because restoring it may require a promotion.
 func writesOf(namespace, name string, s rollout.Script) []trust.Write {
 	var resources []string
 	for _, m := range s {
-		r, _ := reachOf(m) // Tier has checked them
+		r, _ := reachOf(m) // checked by RequiredTier
 		resources = append(resources, r.resource)
 		if r.field != nil {
 			resources = append(resources, r.resource+"/status")
@@ -188,7 +192,7 @@ func writesOf(namespace, name string, s rollout.Script) []trust.Write {
 	return writesTo(namespace, name, resources...)
 }
 
-// Plan says what the drill would do now. Nothing is written.
+// Plan returns what the drill would do now. It does not write to the cluster.
 func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
 	tape, err := d.Record(ctx, os.DevNull, func(error) {})
 	if err != nil {
@@ -266,7 +270,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.Standing, er
 	return out, now, nil
 }
 
-// steps are the moves with what they leave.
+// steps returns the plan's steps with their predicted results.
 func (d *Drill) steps(p *rollout.Params) []Step {
 	var out []Step
 	legs, timings := p.Script.Legs(), p.Timings(d.Version)
@@ -323,17 +327,18 @@ func (d *Drill) worst(p *rollout.Params, sizes []At) ([]Worst, error) {
 	return out, nil
 }
 
-// autoscalers is the resource.
+// autoscalers is the resource name of HorizontalPodAutoscalers.
 const autoscalers = "horizontalpodautoscalers.autoscaling"
 
-// autoscaler finds who decides over the replicas, and how many there may be.
+// autoscaler returns the name and maxReplicas of the Rollout's HorizontalPodAutoscaler, if it has
+// one.
 func (d *Drill) autoscaler(ctx context.Context) (name string, most int, err error) {
 	kube, err := clientset.NewForConfig(d.Access.Config())
 	if err != nil {
 		return "", 0, err
 	}
 	raw, err := kube.CoreV1().RESTClient().Get().AbsPath("/apis/autoscaling/v2/namespaces/" + d.Namespace + "/horizontalpodautoscalers").DoRaw(ctx)
-	if apierrors.IsForbidden(err) { // the plan says which rights are missing, and nothing runs without
+	if apierrors.IsForbidden(err) { // the permission check reports this and blocks the run
 		return "", 0, nil
 	}
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// backLimit bounds the way back: what is not done by then, clean does.
+// restoreTimeout limits a restore. After that, the user must run `reckon clean`.
 const backLimit = 15 * time.Minute
 
 // restoreProgress is the interval of progress lines while a restore waits for the controller.
@@ -47,8 +47,8 @@ func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 	}
 }
 
-// back restores one field at a time, in the order that the model finds safest, and returns the
-// Rollout's final state.
+// restoreFields restores one field at a time, in the order that the model finds safest, and returns
+// the Rollout's final state.
 func (d *Drill) back(ctx context.Context, t *target) (*unstructured.Unstructured, error) {
 	readOnly := len(writesOf(d.Namespace, d.Name, d.Script)) == 0
 	for range mostSteps {
@@ -134,10 +134,10 @@ func specDifferences(a, b *unstructured.Unstructured) []string {
 	return out
 }
 
-// mostSteps is more than any way out has: three fields, and a promotion behind each.
+// maxRestoreSteps exceeds what any restore needs: three fields, each followed by a promotion.
 const mostSteps = 10
 
-// A step of the way out is a field that is put back, or a command.
+// restoreStep restores one field or sends one command.
 type step struct {
 	move    rollout.Move
 	field   *Field
@@ -154,16 +154,16 @@ func (s step) make(ctx context.Context, t *target) error {
 	})
 }
 
-// wayOut is the first step of the way back that is the safest by the model, nil if there is none
-// left to make.
+// nextRestoreStep returns the first step of the restore order that the model finds safest, or nil
+// if nothing remains.
 func wayOut(now *infer.Standing, d *Drill, j *Journal, todo []Field) *step {
 	var steps []step
-	// Of ways that cost the same the first is gone: one that has the template back soonest.
+	// On a tie, prefer the order that restores the pod template first.
 	todo = slices.SortedStableFunc(slices.Values(todo), func(a, b Field) int { return cmp.Compare(rank(a), rank(b)) })
 	for i := range todo {
 		steps = append(steps, step{move: moveOf(now.Params, j, todo[i]), field: &todo[i]})
 	}
-	// An update of somebody else's is not ours to promote.
+	// Never promote another client's update.
 	mine := now.Wanted == j.Hash || slices.ContainsFunc(todo, func(f Field) bool { return slices.Equal(f.Path, templateField) })
 	all := ways(steps, mine)
 	best := slices.MinFunc(all, func(a, b []step) int { return d.cost(now.Params, a).compare(d.cost(now.Params, b)) })
@@ -180,16 +180,16 @@ func rank(f Field) int {
 	return 1
 }
 
-// moveOf is the move by which the model knows that a field is put back.
+// moveOf returns the model's move that corresponds to restoring field f.
 func moveOf(p *rollout.Params, j *Journal, f Field) rollout.Move {
 	switch {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
-		_ = json.Unmarshal(f.Found, &steps) // they were read when the drill began
+		_ = json.Unmarshal(f.Found, &steps) // parsed when the drill started
 		return rollout.Move{Details: rollout.Details{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
-		_ = json.Unmarshal(f.Found, &replicas) // null is the default
+		_ = json.Unmarshal(f.Found, &replicas) // null keeps the default
 		return rollout.Move{Details: rollout.Details{Scale: &replicas}}
 	}
 	for _, rs := range p.Found.World.Sets {
@@ -200,8 +200,8 @@ func moveOf(p *rollout.Params, j *Journal, f Field) rollout.Move {
 	return rollout.Move{Word: rollout.Update} // its ReplicaSet is gone
 }
 
-// ways are the orders in which the steps can be made, each with and without a promotion in
-// full, at the end or as soon as the template is back, where we may promote.
+// restoreOrders returns every order of the steps. If promote is true, it adds variants with a full
+// promotion at the end or right after the pod template is restored.
 func ways(steps []step, promote bool) [][]step {
 	full := step{move: rollout.Move{Word: rollout.PromoteFull}}
 	if len(steps) == 0 && promote {
@@ -225,8 +225,8 @@ func ways(steps []step, promote bool) [][]step {
 	return out
 }
 
-// cost is what the model says of a way: whether it ends where somebody has to go on, by how much guards
-// are exceeded, and how many steps it has.
+// cost ranks a restore order by the model's prediction: whether it needs manual promotion (waits),
+// by how much it exceeds guards (harm), and its number of steps.
 type cost struct {
 	waits, steps int
 	harm         float64
@@ -251,7 +251,7 @@ func (d *Drill) cost(p *rollout.Params, way []step) cost {
 	on := p.On(script)
 	guards, err := on.Worst(d.Version, d.Guards)
 	if err != nil {
-		return cost{waits: 2} // the model cannot follow it
+		return cost{waits: 2} // the model cannot simulate this order
 	}
 	for _, g := range guards {
 		out.harm += max(0, *g.Expected-g.Limit)
@@ -263,8 +263,8 @@ func (d *Drill) cost(p *rollout.Params, way []step) cost {
 	return out
 }
 
-// Clean puts back what earlier drills changed on a cluster. Open gives the drill that can reach a
-// Rollout, which may be refused.
+// Clean undoes the changes of unfinished drills. open returns a Drill with access to a journal's
+// Rollout, or an error if access is denied.
 func Clean(ctx context.Context, journals []*Journal, open func(*Journal) (*Drill, error)) error {
 	var errs []error
 	for _, j := range journals {
@@ -282,7 +282,7 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 	if err != nil {
 		return err
 	}
-	d.Script = rollout.Script{{Word: rollout.Update}} // what it writes is all that the way back may take
+	d.Script = rollout.Script{{Word: rollout.Update}} // an update allows every write that a restore needs
 	tape, err := d.Record(ctx, os.DevNull, func(error) {})
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// An EndedError says what ended a drill before its last move.
+// EndedError explains why a drill ended before its last move.
 type EndedError struct {
 	Why string
 	// Deliberate reports that the user, or a guard that the user set, stopped the drill.
@@ -40,7 +40,7 @@ func IsStop(err error) bool {
 	return ok && ended.Deliberate
 }
 
-// A Result is what Play did.
+// Result is the result of Execute.
 type Result struct {
 	Dir engine.RunDir
 	// Run has no outcome if the drill ended before anything happened to the Rollout.
@@ -50,14 +50,14 @@ type Result struct {
 	Restored string
 }
 
-// Play runs the drill if its plan has the given hash. It restores what it changed, however it
-// ends. If that fails, the error is a LeftError.
+// Execute runs the drill if its plan has the given hash. It always tries to undo its changes. If
+// that fails, the error is a LeftError.
 func (d *Drill) Play(ctx context.Context, hash string) (out Result, err error) {
 	if out.Dir, err = d.Dir(); err != nil {
 		return out, err
 	}
 	defer func() {
-		if out.Run.Verdict.Outcome == "" { // nothing was done that could be judged
+		if out.Run.Verdict.Outcome == "" { // nothing to judge
 			err = errors.Join(err, os.RemoveAll(string(out.Dir)))
 		}
 	}()
@@ -195,18 +195,18 @@ func (d *Drill) sleep(ctx context.Context, long time.Duration) error {
 	}
 }
 
-// A warden looks after what others do.
+// supervisor watches for changes by other clients and for exceeded guards.
 type warden struct {
 	drill  *Drill
 	target *target
-	// known is how many acts were looked at.
+	// known is the number of actions already processed.
 	known int
-	// awaited is what somebody else is to do, and came says that it was done.
+	// awaited is the move that the user must make, and arrived is true once it was observed.
 	awaited *rollout.Move
 	came    bool
 }
 
-// others waits for a move that is not ours.
+// awaitExternalMove waits until the user or Git makes the move.
 func (w *warden) others(ctx context.Context, m rollout.Move) error {
 	m.By = ""
 	w.awaited, w.came = &m, false
@@ -217,11 +217,11 @@ func (w *warden) others(ctx context.Context, m rollout.Move) error {
 	})
 }
 
-// autoscalerWrites is who scales for a HorizontalPodAutoscaler.
+// hpaFieldManager is the field manager of a HorizontalPodAutoscaler's writes.
 const autoscalerWrites = "kube-controller-manager"
 
-// look ends the drill where somebody else writes what it holds, or where a guard breaks that is
-// to end it.
+// check returns an error if another client changed the Rollout unexpectedly, or if a guard is
+// exceeded and the gate is set to abort.
 func (w *warden) look(now *infer.Standing, r *infer.Reader) error {
 	acts := r.Acts()
 	for ; w.known < len(acts) && acts[w.known].Known(); w.known++ {
@@ -254,15 +254,15 @@ func (w *warden) look(now *infer.Standing, r *infer.Reader) error {
 // errInterference makes a run invalid.
 var errInterference = errors.New("somebody else changed what the drill holds")
 
-// matches says whether an act is what was awaited. Which steps or replicas come is up to
-// who makes them, unless the script says so.
+// matches reports whether a is the awaited move. Any change of the steps matches, but a replica
+// count or revision in the script must be equal.
 func (w *warden) matches(a infer.Act) bool {
 	switch want := *w.awaited; {
 	case want.Steps != nil || want.Word == rollout.DropWeight:
 		return a.Move.Steps != nil
 	case want.Scale != nil:
 		return a.Move.Scale != nil && *a.Move.Scale == *want.Scale
-	case want.Word == rollout.Update: // by git that may be an older template
+	case want.Word == rollout.Update: // Git may apply an older template
 		return a.Move.Word == rollout.Update || a.Move.Word == rollout.RollBack
 	default:
 		return a.Move.Word == want.Word && (want.Revision == 0 || a.Move.Revision == want.Revision)
@@ -288,13 +288,13 @@ func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCaus
 	}
 }
 
-// How often the server is asked for a sign of life, and for how long there may be none.
+// How often the API server is probed, and how long it may be unreachable.
 const (
 	pulse = 5 * time.Second
 	lost  = 30 * time.Second
 )
 
-// pulse ends the drill where the cluster cannot be reached any more.
+// monitorConnection ends the drill if the cluster becomes unreachable.
 func (d *Drill) pulse(ctx context.Context, fail context.CancelCauseFunc) {
 	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), pulse))
 	if err != nil {

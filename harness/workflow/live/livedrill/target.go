@@ -31,7 +31,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// A target is a Rollout of somebody's that we write to.
+// target is the user's Rollout that a drill modifies.
 type target struct {
 	livewatch.Run
 	name    string
@@ -41,14 +41,14 @@ type target struct {
 	journal *Journal
 	// original is the Rollout before the drill. It is nil when restoring from a journal alone.
 	original *unstructured.Unstructured
-	// wrote are the versions of the Rollout that we made.
+	// wrote holds the resourceVersions that the drill's writes produced.
 	wrote *versions
-	// id makes templates of this drill unlike any other.
+	// id makes this drill's pod templates unique.
 	id string
 	n  int
 }
 
-// writesTo are the only two that there are, as far as moves need them.
+// writesTo returns one patch of the named object for each distinct, non-empty resource.
 func writesTo(namespace, name string, resources ...string) []trust.Write {
 	var out []trust.Write
 	for _, r := range slices.Compact(slices.Sorted(slices.Values(resources))) {
@@ -59,7 +59,7 @@ func writesTo(namespace, name string, resources ...string) []trust.Write {
 	return out
 }
 
-// versions are those of objects that our writes made.
+// writtenVersions is a set of resourceVersions that is safe for concurrent use.
 type versions struct {
 	mu  sync.Mutex
 	all []uint64
@@ -71,14 +71,14 @@ func (v *versions) has(rv uint64) bool {
 	return slices.Contains(v.all, rv)
 }
 
-// last is the newest, 0 before the first.
+// last returns the highest version, or 0 if there is none.
 func (v *versions) last() uint64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return slices.Max(append([]uint64{0}, v.all...))
 }
 
-// noting takes the versions from answers to writes.
+// versionTransport collects the resourceVersion of every successful patch.
 type noting struct {
 	http.RoundTripper
 	*versions
@@ -105,7 +105,7 @@ func (n noting) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// newClient is for the writes that a plan names, which are recorded.
+// newClient returns a client that allows only the given writes and records them.
 func newClient(site livewatch.Site, tape *livewatch.Tape, wrote *versions, writes []trust.Write) (client.Client, error) {
 	config := site.Access.Config(writes...)
 	config.Wrap(tape.RecordCalls)
@@ -113,7 +113,7 @@ func newClient(site livewatch.Site, tape *livewatch.Tape, wrote *versions, write
 	return engine.NewClient(config)
 }
 
-// get reads the Rollout as it is, whole.
+// get reads the complete Rollout from the server.
 func (t *target) get(ctx context.Context) (*unstructured.Unstructured, error) {
 	o := &unstructured.Unstructured{}
 	o.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("Rollout"))
@@ -128,7 +128,7 @@ func (t *target) isIdle(ctx context.Context) (bool, error) {
 	return ro.Status.StableRS == ro.Status.CurrentPodHash, err
 }
 
-// make makes a move, and returns when the API server has taken it.
+// make applies a move and returns once the API server has accepted it.
 func (t *target) make(ctx context.Context, m rollout.Move) error {
 	r, err := reachOf(m)
 	switch {
@@ -140,7 +140,7 @@ func (t *target) make(ctx context.Context, m rollout.Move) error {
 	return t.change(ctx, r.field, func(o *unstructured.Unstructured) (any, error) { return t.value(ctx, m, o) })
 }
 
-// value is what a move puts into its field.
+// value returns the value that a move writes to its field.
 func (t *target) value(ctx context.Context, m rollout.Move, o *unstructured.Unstructured) (any, error) {
 	template, _, _ := unstructured.NestedMap(o.Object, templateField...)
 	switch {
@@ -156,8 +156,8 @@ func (t *target) value(ctx context.Context, m rollout.Move, o *unstructured.Unst
 	return stepsAfter(m, steps)
 }
 
-// revision is the template of one, 0: of that before the present one. Templates that the
-// drill has seen are applied as they were, so that the spec ends as it began.
+// revision returns the pod template of a revision, where 0 means the previous one. For the original
+// version it returns the journal's copy, so that the spec is restored exactly.
 func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, revision int) (any, error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "ReplicaSetList"})
@@ -165,7 +165,7 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 		return nil, err
 	}
 	number := func(u unstructured.Unstructured) int {
-		n, _ := strconv.Atoi(u.GetAnnotations()[runner.RevisionAnnotation]) // 0 is before all others
+		n, _ := strconv.Atoi(u.GetAnnotations()[runner.RevisionAnnotation]) // a missing revision counts as the oldest
 		return n
 	}
 	sets := slices.DeleteFunc(list.Items, func(u unstructured.Unstructured) bool {
@@ -186,16 +186,16 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 	return undone(template), nil
 }
 
-// errForeign is a value that somebody else has put where the drill has its own.
+// conflictError reports that another client overwrote a field that the drill changed.
 type errForeign struct{ what string }
 
 func (e *errForeign) Error() string { return e.what }
 
-// tries is how often a write is made again that met another one.
+// maxWriteAttempts limits the retries of a write that races with another client.
 const tries = 5
 
-// change writes a field of the spec, if nobody else has since we looked: every change of a spec
-// makes a new generation.
+// change journals and writes a field of the spec. The patch tests metadata.generation to detect
+// concurrent changes.
 func (t *target) change(ctx context.Context, field []string, value func(*unstructured.Unstructured) (any, error)) error {
 	for try := 1; ; try++ {
 		o, err := t.get(ctx)
@@ -225,7 +225,8 @@ func (t *target) patch(ctx context.Context, o *unstructured.Unstructured, field 
 		Path  string `json:"path"`
 		Value any    `json:"value,omitempty"`
 	}
-	ops := []op{{"test", "/metadata/generation", o.GetGeneration()}, {"add", pointer(field), value}} // which replaces what is there
+	// add replaces an existing value
+	ops := []op{{"test", "/metadata/generation", o.GetGeneration()}, {"add", pointer(field), value}}
 	if value == nil {
 		ops[1] = op{Op: "remove", Path: pointer(field)}
 	}
@@ -236,7 +237,7 @@ func (t *target) patch(ctx context.Context, o *unstructured.Unstructured, field 
 	return t.client.Patch(ctx, o.DeepCopy(), client.RawPatch(types.JSONPatchType, body))
 }
 
-// command sends one of `kubectl argo rollouts`.
+// command sends the equivalent of a `kubectl argo rollouts` command.
 func (t *target) command(ctx context.Context, word string) error {
 	ro := &v1alpha1.Rollout{}
 	if err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro); err != nil {
@@ -249,7 +250,7 @@ func (t *target) command(ctx context.Context, word string) error {
 	}[word](ctx, ro)
 }
 
-// standing is how the Rollout stands now.
+// currentState returns the Rollout's state as inferred from the recording so far.
 func (t *target) standing() (*infer.Standing, *infer.Reader, error) {
 	r, err := t.live.Reader()
 	if err != nil {
@@ -259,14 +260,13 @@ func (t *target) standing() (*infer.Standing, *infer.Reader, error) {
 	return s, r, err
 }
 
-// Looks at the Rollout follow each other so fast while something is awaited, and it must have
-// been still so long to be at rest.
+// How often the Rollout is polled, and how long it must be unchanged to count as idle.
 const (
 	look  = 250 * time.Millisecond
 	still = 1500 * time.Millisecond
 )
 
-// follow looks at the Rollout until a look ends it. Calm is how long nothing has changed.
+// follow polls the Rollout and calls each until it returns true or an error.
 func (t *target) follow(ctx context.Context, each func(now *infer.Standing, r *infer.Reader, calm time.Duration) (done bool, err error)) error {
 	tick := t.Clock.NewTicker(look)
 	defer tick.Stop()
@@ -290,8 +290,8 @@ func (t *target) follow(ctx context.Context, each func(now *infer.Standing, r *i
 	}
 }
 
-// settled says whether the controller has come to rest after our last write, or the canary
-// to a weight.
+// settled reports whether the drill's last write was observed and the Rollout is idle or, if until
+// is set, has reached that canary weight.
 func (t *target) settled(now *infer.Standing, calm time.Duration, until *int) bool {
 	return now.RV >= t.wrote.last() && (now.Rest && calm >= still || until != nil && now.Answered && now.Weight >= *until)
 }

@@ -18,13 +18,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// A Controller is the Deployment of Argo Rollouts.
+// Controller identifies the Deployment of Argo Rollouts.
 type Controller struct{ Namespace, Name, Version string }
 
 // ErrNoVersion is returned if the version of Argo Rollouts cannot be determined.
 var ErrNoVersion = errors.New("cannot determine the version of Argo Rollouts")
 
-// Find looks for Argo Rollouts among the Deployments of the trusted namespaces.
+// FindController looks for Argo Rollouts among the Deployments of the trusted namespaces.
 func (s Site) Find(ctx context.Context) (*Controller, error) {
 	kube, err := clientset.NewForConfig(s.Access.Config())
 	if err != nil {
@@ -65,8 +65,8 @@ func (s Site) explainNoDeployment() string {
 		strings.Join(s.Access.Namespaces, ", "))
 }
 
-// ControllerRights returns the permissions that Find needs if Argo Rollouts runs in another
-// namespace than the site's. The namespace may be empty.
+// ControllerPermissions returns the permissions that FindController needs if Argo Rollouts runs
+// outside the site's namespace. The namespace may be empty.
 func (s Site) ControllerRights(namespace string) []trust.Right {
 	if namespace == "" || namespace == s.Namespace {
 		return nil
@@ -135,7 +135,7 @@ func exactVersion(text string) string {
 
 func withV(version string) string { return "v" + strings.TrimPrefix(version, "v") }
 
-// ready says whether all pods are those of the present template, and ready.
+// ready reports whether all of the Deployment's pods are up to date and ready.
 func ready(d *appsv1.Deployment) bool {
 	want := int32(1)
 	if d.Spec.Replicas != nil {

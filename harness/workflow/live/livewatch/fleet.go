@@ -20,11 +20,11 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 )
 
-// After is how long a fleet is watched once the new controller is ready.
+// PostUpgradeWindow is how long Rollouts are watched after the new controller becomes ready.
 const After = time.Minute
 
-// Fleet records all Rollouts of the site while somebody replaces their controller, and judges
-// what that did to them. Ctx may end it before; then there is nothing to judge.
+// WatchUpgrade records all Rollouts of the site while the user upgrades Argo Rollouts, and judges
+// the effect on them. If ctx ends before the new controller is ready, nothing is judged.
 func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err error) {
 	if dir, err = r.Dir(); err != nil {
 		return "", out, err
@@ -66,7 +66,7 @@ func (r Run) Fleet(ctx context.Context) (dir engine.RunDir, out report.Run, err 
 	return dir, out, errors.Join(engine.WriteReports(dir, out), dir.LinkLatest(), os.Remove(t.path))
 }
 
-// standing are the Rollouts that there are.
+// listRollouts returns the recorded Rollouts of a namespace. It fails if there are none.
 func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
 	for _, s := range t.Objects(runner.Rollouts, namespace) {
@@ -82,13 +82,13 @@ func standing(t *Tape, namespace string) ([]*unstructured.Unstructured, error) {
 	return all, nil
 }
 
-// turn is when another controller took the place.
+// upgradeTimes holds the new controller's version and the timeline of the upgrade.
 type turn struct {
 	version           string
 	begun, ready, end time.Duration
 }
 
-// replaced waits for another release, and for what it does at first.
+// awaitUpgrade waits until another release is ready, and then for PostUpgradeWindow.
 func (r Run) replaced(ctx context.Context, t *Tape) (turn, error) {
 	out := turn{}
 	await := func(ok func(*appsv1.Deployment) bool) (time.Duration, error) {

@@ -1,5 +1,5 @@
-// Package livewatch records what happens to Rollouts on a cluster that is somebody's, and
-// judges it as if a script had done it.
+// Package livewatch records changes to Rollouts on the user's own cluster, infers the moves that
+// were made, and judges them like a scripted run.
 package livewatch
 
 import (
@@ -20,20 +20,20 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// A Site is a namespace of a trusted cluster.
+// Site is a namespace on a trusted cluster.
 type Site struct {
 	Access    *trust.Access
 	Namespace string
 	Clock     clock.WithTicker
-	// Controller is where Argo Rollouts runs, if that is watched too.
+	// Controller is set if the Argo Rollouts Deployment is also watched.
 	Controller *Controller
 }
 
-// needed is a resource that is recorded.
+// watchedResource is a resource to record in a namespace.
 type needed struct {
 	schema.GroupVersionResource
 	namespace string
-	// must: without it nothing can be told.
+	// required is true if nothing can be judged without the resource.
 	must bool
 }
 
@@ -43,7 +43,8 @@ var (
 	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
 )
 
-// needs are what tells of Rollouts, and of their controller where its upgrade is watched.
+// resources lists the resources that describe Rollouts and, if an upgrade is watched, their
+// controller.
 func (s Site) needs() []needed {
 	out := []needed{{v1alpha1.RolloutGVR, s.Namespace, true}, {replicaSets, s.Namespace, true}}
 	for _, gvr := range []schema.GroupVersionResource{
@@ -70,7 +71,7 @@ func (n needed) right() trust.Right {
 	return trust.Right{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
 }
 
-// Rights are those of somebody who watches the site.
+// Permissions returns the RBAC permissions needed to watch the site.
 func (s Site) Rights() []trust.Right {
 	var out []trust.Right
 	for _, n := range s.needs() {
@@ -87,7 +88,8 @@ func (s Site) optional() []needed {
 	return []needed{{pods, s.Namespace, false}}
 }
 
-// OptionalRights returns permissions that belong in a new Role, but may be missing from an old one.
+// OptionalPermissions returns permissions that belong in a new Role, but may be missing from an old
+// one.
 func (s Site) OptionalRights() []trust.Right {
 	var out []trust.Right
 	for _, n := range s.optional() {
@@ -96,7 +98,8 @@ func (s Site) OptionalRights() []trust.Right {
 	return out
 }
 
-// choose says what can be recorded, and why the rest cannot.
+// recordableResources returns the resources that can be recorded, and the reason for skipping each
+// of the others.
 func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]string, error) {
 	lacks, err := s.Access.Missing(ctx, append(s.Rights(), s.OptionalRights()...))
 	if err != nil {
@@ -140,15 +143,14 @@ func (s Site) choose(ctx context.Context) ([]recorder.Resource, map[string]strin
 	return out, unseen, nil
 }
 
-// server is what an API server says of itself.
+// serverInfo holds an API server's version and clock offset.
 type server struct {
 	version string
-	// ahead is by how much its clock is ahead of ours, 0 where that is less than its answers
-	// can tell.
+	// clockOffset is the server's time minus the local time. It is 0 if it is too small to measure.
 	ahead time.Duration
 }
 
-// dated takes the time from an answer.
+// dateTransport saves the Date header of each response.
 type dated struct {
 	http.RoundTripper
 	at *time.Time
@@ -157,12 +159,13 @@ type dated struct {
 func (d dated) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := d.RoundTripper.RoundTrip(req)
 	if err == nil {
-		*d.at, _ = http.ParseTime(resp.Header.Get("Date")) // or the clocks count as equal
+		*d.at, _ = http.ParseTime(resp.Header.Get("Date")) // on error, assume no offset
 	}
 	return resp, err
 }
 
-// ask asks for the server's version and time: objects carry times of its clock.
+// queryServer returns the server's version and clock offset. Timestamps in objects use the server's
+// clock.
 func (s Site) ask(ctx context.Context) (server, error) {
 	var at time.Time
 	config := s.Access.Config()
@@ -176,7 +179,7 @@ func (s Site) ask(ctx context.Context) (server, error) {
 		return server{}, fmt.Errorf("asking %s for its version: %w", s.Access.Context, err)
 	}
 	out := server{version: version.GitVersion}
-	const exact = 2 * time.Second // dates have whole seconds
+	const exact = 2 * time.Second // the Date header has whole seconds
 	if ahead := at.Sub(s.Clock.Now()); !at.IsZero() && ahead.Abs() >= exact {
 		out.ahead = ahead
 	}

@@ -13,16 +13,16 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 )
 
-// Limits of waiting for a cluster that may be far away.
+// Timeouts for starting and stopping the recorder. They allow for a remote cluster.
 const (
 	startLimit = time.Minute
 	stopLimit  = 15 * time.Second
 )
 
-// A Tape records a namespace, from before anything happens.
+// NamespaceRecorder records a namespace. Start it before the first change.
 type Tape struct {
 	*recorder.Recorder
-	// Unseen are resources that are not recorded, with the reason.
+	// Skipped maps each resource that is not recorded to the reason.
 	Unseen map[string]string
 	// Kubernetes is the server's version.
 	Kubernetes string
@@ -34,8 +34,8 @@ type Tape struct {
 	names  []string
 }
 
-// Record begins to record into a file, and goes on until Close, which must be called, also
-// when ctx ends. OnFault is called when nothing more can be written.
+// Record starts recording to the file at path. Recording continues after ctx ends, so the caller
+// must call Close. onFault is called if writing fails.
 func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Tape, error) {
 	chosen, unseen, err := s.choose(ctx)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Ta
 	return t, nil
 }
 
-// Follow follows a Rollout, from what is there already, until the tape is closed.
+// Follow tracks a Rollout from its current state until the recorder is closed.
 func (t *Tape) Follow(namespace, name string) *infer.Live {
 	live := &infer.Live{Namespace: namespace, Name: name}
 	for _, resource := range t.names {
@@ -80,7 +80,7 @@ func (t *Tape) Follow(namespace, name string) *infer.Live {
 			live.Put(s.At, s.Object)
 		}
 		go func() {
-			_, _ = t.Wait(context.Background(), resource, namespace, func(s recorder.State) bool { // which is never enough
+			_, _ = t.Wait(context.Background(), resource, namespace, func(s recorder.State) bool { // runs until the recorder stops
 				live.Put(s.At, s.Object)
 				return false
 			})
@@ -89,16 +89,16 @@ func (t *Tape) Follow(namespace, name string) *infer.Live {
 	return live
 }
 
-// Base is the wall time of the server at 0.
+// Base returns the server's wall time at the start of the recording.
 func (t *Tape) Base() time.Time { return t.base }
 
-// Close ends the recording, with what the server holds now in it if it can be had.
+// Close catches up with the server, if it is reachable, and finishes the recording.
 func (t *Tape) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopLimit)
 	defer cancel()
-	_ = t.Sync(ctx) // else there is a gap, which says so
+	_ = t.Sync(ctx) // a failure is recorded as a gap
 	return errors.Join(t.Stop(ctx), t.writer.Close(int64(t.Now())), t.file.Close())
 }
 
-// open reads what was recorded.
+// open opens the recording for reading.
 func (t *Tape) open() (io.ReadCloser, error) { return os.Open(t.path) }

@@ -23,28 +23,29 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// A Run is what a recording says of itself.
+// Run holds the settings of one recording on a live cluster.
 type Run struct {
 	Site
-	// Drill and Cell name it.
+	// Drill and Cell name the run in its recording.
 	Drill, Cell string
 	// Version is the release of Argo Rollouts.
 	Version string
-	// Production is how many replicas there are in production, 0 if nobody said.
+	// ProductionReplicas is the replica count in production, or 0 if it is not set.
 	Production int
 	Guards     map[string]float64
 	Gate       judge.Gate
 	Results    string
-	// Reckon is our own version.
+	// Reckon is the version of Reckon.
 	Reckon string
-	// Say tells of what happens.
+	// Logf prints a progress message.
 	Say func(format string, args ...any)
 }
 
-// rawFile is the recording of the whole namespace, of which what is about the Rollout stays.
+// rawFile is the temporary recording of the whole namespace. Judge extracts the Rollout's part from
+// it.
 const rawFile = "witnessed.jsonl.zst"
 
-// Dir makes the run's directory.
+// CreateDir creates the run's directory.
 func (r Run) Dir() (engine.RunDir, error) {
 	cell := plan.Cell{
 		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario{}.Name(), Provider: cluster.Existing.Name, Guards: r.Guards, Gate: r.Gate, Repeat: 1,
@@ -53,11 +54,11 @@ func (r Run) Dir() (engine.RunDir, error) {
 	return engine.NewRunDir(r.Results, engine.RunPlan{Repetition: 1, Cell: cell}, r.Clock.Now())
 }
 
-// Raw is where the whole namespace is recorded.
+// RawRecordingPath returns the path of the temporary recording of the whole namespace.
 func Raw(dir engine.RunDir) string { return dir.File(rawFile) }
 
-// Judge tells what was done to a Rollout, makes an ordinary recording of it, and judges that.
-// The error wraps seen.ErrNothing where there is nothing to judge.
+// Judge infers the moves made on a Rollout, writes them as a regular recording and judges it. The
+// error wraps infer.ErrNothing if nothing happened.
 func (r Run) Judge(dir engine.RunDir, t *Tape, name string) (report.Run, error) {
 	story, err := infer.Read(t.open, t.base, r.Namespace, name, r.Version)
 	if err != nil {
@@ -80,7 +81,7 @@ func (r Run) write(dir engine.RunDir, t *Tape, name string, story *infer.Story) 
 	})
 }
 
-// record makes the run's recording, of a scenario that somebody has played.
+// record writes the run's recording as if the named scenario had been run.
 func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, facts func(*recording.Writer) error) error {
 	params, err := json.Marshal(of)
 	if err != nil {
@@ -110,11 +111,11 @@ func (r Run) record(dir engine.RunDir, t *Tape, scenarioName string, of any, fac
 	return errors.Join(facts(w), f.Sync())
 }
 
-// calm is how long nothing more may happen before a watch ends by itself.
+// idlePeriod is how long a finished Rollout must stay unchanged before Watch returns.
 const calm = 5 * time.Second
 
-// Watch records what others do to a Rollout until nothing more follows on it, or ctx ends,
-// and judges it.
+// Watch records changes that other clients make to a Rollout until it has finished or ctx ends, and
+// judges them.
 func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out report.Run, err error) {
 	if dir, err = r.Dir(); err != nil {
 		return "", out, err
@@ -143,7 +144,7 @@ func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out rep
 	return dir, out, err
 }
 
-// await returns when nothing more follows, or ctx ends.
+// await prints each observed action and returns when the Rollout has finished or ctx ends.
 func (r Run) await(ctx context.Context, t *Tape, live *infer.Live) error {
 	tick := r.Clock.NewTicker(time.Second)
 	defer tick.Stop()
@@ -173,7 +174,7 @@ func (r Run) await(ctx context.Context, t *Tape, live *infer.Live) error {
 	return nil
 }
 
-// There is an error for a Rollout that there is not.
+// CheckRolloutExists returns an error with suggestions if the named Rollout does not exist.
 func (s Site) There(t *Tape, name string) error {
 	if _, there := t.Latest(runner.Rollouts, s.Namespace, name); there {
 		return nil

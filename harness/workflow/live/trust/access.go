@@ -19,14 +19,14 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 )
 
-// Wish is what somebody wants of a cluster.
+// Request describes the access that a command needs.
 type Wish struct {
 	Context   string
 	Namespace string
 	Tier      Tier
 }
 
-// Access is a trusted cluster: only Open makes one that leads anywhere.
+// Access is verified access to a trusted cluster. Obtain one from Config.Open.
 type Access struct {
 	// Cluster is the entry that grants the access. Its Namespaces also include those of the
 	// cluster's other entries for the same kind of use, since every tier may read.
@@ -37,12 +37,12 @@ type Access struct {
 	config *rest.Config
 }
 
-// answerLimit bounds the wait for a server's first answer.
+// responseTimeout limits the wait for a server's first response.
 const answerLimit = 30 * time.Second
 
-// Open looks whether a cluster may be touched so, and how far. Server and certificate
-// authority are checked before credentials are sent anywhere, the UID of kube-system after,
-// as many clusters may be behind one address. What is not trusted is a Refusal.
+// Open checks a request against the trust file. It verifies the server address and certificate
+// authority before sending credentials. It then verifies the UID of kube-system, because clusters
+// can share an address. A denied request returns a *RefusalError.
 func (p Place) Open(ctx context.Context, now time.Time, w Wish) (*Access, error) {
 	f, err := p.find(w.Context)
 	if err != nil {
@@ -107,7 +107,7 @@ func selectEntry(entries []Cluster, w Wish) (Cluster, error) {
 	return c, nil
 }
 
-// Command returns the command line that trusts a namespace for a tier.
+// CommandLine returns the command that trusts a namespace for a tier.
 func Command(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
@@ -119,7 +119,8 @@ func (p Place) file() string {
 	return p.File
 }
 
-// among are the entries that a context may be, as far as that can be told without asking it.
+// matchingEntries returns the unexpired entries with the context's server and certificate
+// authority. It does not contact the server.
 func (f *found) among(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
 	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !same(c.Server, f.server) })
 	if len(here) == 0 {
@@ -155,7 +156,8 @@ func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*core
 	return ns, nil
 }
 
-// Look says what an entry for a context would be, of which nothing is trusted yet.
+// Identify contacts a context's cluster and returns its identity for a new entry. It does not check
+// the trust file.
 func (p Place) Look(ctx context.Context, name string) (Cluster, error) {
 	f, err := p.find(name)
 	if err != nil {
@@ -172,9 +174,9 @@ func (p Place) Look(ctx context.Context, name string) (Cluster, error) {
 	return Cluster{Context: name, Server: f.server, CA: f.ca, UID: string(system.UID)}, nil
 }
 
-// Write is a kind of write to an object that a plan names.
+// Write is an API write that a plan allows.
 type Write struct {
-	// Verb and Resource are as a recording has them: "patch", "rollouts.argoproj.io/status".
+	// Verb and Resource use the format of recordings: "patch", "rollouts.argoproj.io/status".
 	Verb     string `json:"verb"`
 	Resource string `json:"resource"`
 	// Name is "namespace/name".
@@ -183,13 +185,13 @@ type Write struct {
 
 func (w Write) String() string { return w.Verb + " " + w.Resource + " " + w.Name }
 
-// ErrNotPlanned is returned for a write that nobody was told of. It never leaves this machine.
+// ErrNotPlanned is returned for a write that the plan does not list. The request is never sent.
 var ErrNotPlanned = errors.New("this write is not part of the plan")
 
-// questions are calls by POST that leave nothing behind: may we do that?
+// accessReviews may always be created, because the API server does not store them.
 const questions = "selfsubjectaccessreviews.authorization.k8s.io"
 
-// Config is for clients that may read, and write no more than that.
+// Config returns a client configuration that allows all reads and only the given writes.
 func (a *Access) Config(writes ...Write) *rest.Config {
 	config := rest.CopyConfig(a.config)
 	prefix := recorder.ServerPath(config)

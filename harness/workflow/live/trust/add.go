@@ -22,8 +22,7 @@ kind: ` + kind + `
 clusters:
 `
 
-// text is the entry as the file has it. Names of contexts and namespaces, and addresses, may hold
-// what YAML takes for something else.
+// text formats the entry as YAML. It quotes names and addresses, which may contain YAML syntax.
 func (c Cluster) text() string {
 	var names []string
 	for _, name := range c.Namespaces {

@@ -24,16 +24,16 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Place is where kubeconfigs and trust are looked for.
+// Config locates the kubeconfig and the trust file.
 type Place struct {
-	// Kubeconfig is a file; empty: those of KUBECONFIG, or else ~/.kube/config.
+	// Kubeconfig is the path of the kubeconfig. It defaults to $KUBECONFIG, then ~/.kube/config.
 	Kubeconfig string
-	// File has what is trusted; empty: DefaultFile.
+	// File is the path of the trust file. It defaults to DefaultFile.
 	File   string
 	Getenv func(string) string
 }
 
-// files are the kubeconfigs, which are merged as kubectl does it.
+// files returns the kubeconfig files to merge, in kubectl's order.
 func (p Place) files() []string {
 	switch env := p.Getenv(clientcmd.RecommendedConfigPathEnvVar); {
 	case p.Kubeconfig != "":
@@ -44,16 +44,16 @@ func (p Place) files() []string {
 	return []string{filepath.Join(p.Getenv("HOME"), clientcmd.RecommendedHomeDir, clientcmd.RecommendedFileName)}
 }
 
-// found is a context of a kubeconfig, of which nothing was used yet.
+// kubeContext is a kubeconfig context whose credentials have not been used yet.
 type found struct {
 	context, server, ca string
 	config              clientcmd.ClientConfig
-	// plugins are the programs that may give credentials.
+	// plugins restricts which credential plugins may run.
 	plugins api.PluginPolicy
 }
 
-// find reads a context. The current one is never taken by itself: it is shared by all
-// that runs on a machine, and changes behind one's back.
+// find loads the named context. It never falls back to the current context, which any other program
+// can change.
 func (p Place) find(context string) (*found, error) {
 	files := p.files()
 	if p.Kubeconfig != "" {
@@ -101,7 +101,7 @@ func (p Place) find(context string) (*found, error) {
 	return out, nil
 }
 
-// rest is what a client is made of; it must not be before the cluster is trusted.
+// rest returns the context's client configuration. Call it only once the server is trusted.
 func (f *found) rest() (*rest.Config, error) {
 	config, err := f.config.ClientConfig()
 	if err != nil {
@@ -114,11 +114,11 @@ func (f *found) rest() (*rest.Config, error) {
 	return config, nil
 }
 
-// Writer is how Reckon is called in managedFields: what comes before the slash of a user
-// agent is (apiserver pkg/endpoints/handlers/create.go, managerOrUserAgent, v0.37.2).
+// FieldManager is Reckon's user agent and therefore its name in managedFields (apiserver
+// pkg/endpoints/handlers/create.go, managerOrUserAgent, v0.37.2).
 const Writer = "reckon"
 
-// some are the first of many names.
+// firstNames joins up to ten names for an error message.
 func some(names []string) string {
 	const most = 10
 	if len(names) > most {
@@ -127,7 +127,7 @@ func some(names []string) string {
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// systemRoots stands for a kubeconfig without a certificate authority of its own.
+// systemRoots is the fingerprint of a cluster that uses the system's root certificates.
 const systemRoots = "system-roots"
 
 func fingerprintOf(cluster *api.Cluster) (string, error) {
@@ -144,7 +144,7 @@ func fingerprintOf(cluster *api.Cluster) (string, error) {
 	return Fingerprint(data)
 }
 
-// Fingerprint is the SHA-256 of all certificates in a PEM text, whatever is around them.
+// Fingerprint returns the SHA-256 of all certificates in PEM text. It ignores other content.
 func Fingerprint(text []byte) (string, error) {
 	sum, n := sha256.New(), 0
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
@@ -159,9 +159,8 @@ func Fingerprint(text []byte) (string, error) {
 	return "sha256:" + hex.EncodeToString(sum.Sum(nil)), nil
 }
 
-// pluginPolicy is what kubectl allows of programs that give credentials: its kuberc says
-// so (https://kubernetes.io/docs/reference/kubectl/kuberc/). Several documents are versions
-// of one; the first that has a policy counts.
+// pluginPolicy reads the credential plugin policy from kubectl's kuberc file
+// (https://kubernetes.io/docs/reference/kubectl/kuberc/). The first document with a policy wins.
 func (p Place) pluginPolicy() (api.PluginPolicy, error) {
 	path := p.Getenv("KUBERC")
 	if path == "off" {
@@ -189,7 +188,7 @@ func (p Place) pluginPolicy() (api.PluginPolicy, error) {
 		}
 		if err := d.Decode(&preference); errors.Is(err, io.EOF) {
 			return api.PluginPolicy{}, nil
-		} else if err != nil { // what it allows is then unknown
+		} else if err != nil { // fail closed
 			return api.PluginPolicy{}, Refuse("%s says which programs may give credentials, and cannot be read: %v", path, err)
 		}
 		if preference.Policy == "" {

@@ -37,9 +37,9 @@ func ParseSubject(text string) (rbacv1.Subject, error) {
 	return rbacv1.Subject{}, fmt.Errorf("%q is not a valid subject, expected user:NAME, group:NAME or serviceaccount:NAMESPACE:NAME", text)
 }
 
-// RBAC returns YAML manifests that grant rights, and the permission to identify the cluster, to a
-// subject. If subject is nil, the manifests create and bind the ServiceAccount "reckon" in the
-// namespace of the first right.
+// RBAC returns YAML manifests that grant a subject the given permissions and the permission to
+// identify the cluster. If subject is nil, the manifests create and bind the ServiceAccount
+// "reckon" in the namespace of the first permission.
 //
 // Objects are named after the subject, so applying them never changes what another subject may do.
 func RBAC(rights []Right, subject *rbacv1.Subject) (string, error) {
@@ -102,7 +102,7 @@ func objectName(s rbacv1.Subject) string {
 	return defaultName + ":" + strings.ToLower(s.Kind) + ":" + name
 }
 
-// allow adds a right to rules, merging it into a rule with the same verbs, group and names.
+// allow adds a permission to rules, merging it into a rule with the same verbs, group and names.
 func allow(rules []rbacv1.PolicyRule, r Right) []rbacv1.PolicyRule {
 	group, resource := r.parts()
 	for i, rule := range rules {

@@ -13,17 +13,17 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// A Right is what somebody may do with objects of a resource in a namespace.
+// Permission is a set of RBAC verbs on one resource in a namespace.
 type Right struct {
 	Namespace string
-	// Resource is as a recording has it, with a subresource: "rollouts.argoproj.io/status".
+	// Resource includes the group and any subresource: "rollouts.argoproj.io/status".
 	Resource string
 	Verbs    []string
-	// Names are the only objects that it is about; nil: all.
+	// Names restricts the permission to these objects. Nil means all objects.
 	Names []string
 }
 
-// parts are the API group, and the resource as a Role has it.
+// parts splits Resource into the API group and the resource name used in a Role.
 func (r Right) parts() (group, resource string) {
 	full, sub, nested := strings.Cut(r.Resource, "/")
 	resource, group, _ = strings.Cut(full, ".")
@@ -41,7 +41,7 @@ func (r Right) String() string {
 	return fmt.Sprintf("%s %s%s in %s", strings.Join(r.Verbs, ", "), r.Resource, name, r.Namespace)
 }
 
-// Lacks is the refusal for want of rights.
+// PermissionError returns a *RefusalError that lists missing permissions.
 func (a *Access) Lacks(rights []Right) error {
 	var out []string
 	for _, r := range rights {
@@ -50,8 +50,8 @@ func (a *Access) Lacks(rights []Right) error {
 	return Refuse("the context %s has no right to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
 }
 
-// Missing are those of the rights that the context does not have. The server is asked, and
-// nothing is tried.
+// MissingPermissions returns the permissions that the context does not have, using
+// SelfSubjectAccessReviews.
 func (a *Access) Missing(ctx context.Context, rights []Right) ([]Right, error) {
 	kube, err := clientset.NewForConfig(a.Config())
 	if err != nil {
@@ -71,7 +71,7 @@ func (a *Access) Missing(ctx context.Context, rights []Right) ([]Right, error) {
 	return slices.DeleteFunc(lacks, func(r Right) bool { return len(r.Verbs) == 0 }), nil
 }
 
-// lacking is what of a right is not there.
+// deniedVerbs returns r with only the verbs that the server denies.
 func lacking(ctx context.Context, kube clientset.Interface, r Right) (Right, error) {
 	group, resource := r.parts()
 	resource, sub, _ := strings.Cut(resource, "/")

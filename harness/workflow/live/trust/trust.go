@@ -1,6 +1,6 @@
-// Package trust says which of somebody's clusters may be touched, where and how far, as a
-// file has it that people have looked at. There is no way to such a cluster but through
-// its checks.
+// Package trust controls access to the user's own clusters. A reviewed trust file lists the
+// clusters, namespaces and access tiers that Reckon may use. Every client for such a cluster comes
+// from this package.
 package trust
 
 import (
@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// DefaultFile is where trust stands unless somebody says otherwise.
+// DefaultFile is the default path of the trust file.
 const DefaultFile = "reckon-trust.yaml"
 
 // APIVersion and Kind of the file.
@@ -25,25 +25,26 @@ const (
 	kind       = "Trust"
 )
 
-// Tier is how far Reckon may go in a cluster.
+// Tier is a level of access to a cluster.
 type Tier string
 
-// The tiers, each with what the one before may.
+// Access tiers. Of Watch, Status and Template, each includes the previous one.
 const (
-	// Watch reads and writes nothing.
+	// Watch allows only reads.
 	Watch Tier = "watch"
-	// Status also patches the status of a Rollout: abort, retry, promote.
+	// Status also allows patching a Rollout's status: abort, retry and promote.
 	Status Tier = "status"
-	// Template also patches its spec: roll back, steps, replicas.
+	// Template also allows patching a Rollout's spec: pod template, steps and replicas.
 	Template Tier = "template"
-	// Jobs stands apart from those: it makes Jobs whose pods run campaigns, and touches no Rollout.
+	// Jobs allows creating Jobs that run campaigns. It grants no access to Rollouts.
 	Jobs Tier = "jobs"
 )
 
-// Tiers lists them in their order.
+// Tiers returns the names of all tiers in order.
 func Tiers() []string { return []string{string(Watch), string(Status), string(Template), string(Jobs)} }
 
-// like says whether both are about Rollouts, or both about Jobs. A cluster has an entry for either.
+// sameFamily reports whether both tiers apply to Rollouts or both to Jobs. A cluster has separate
+// entries for the two.
 func (t Tier) like(other Tier) bool { return (t == Jobs) == (other == Jobs) }
 
 // Allows reports whether t includes everything that the needed tier permits.
@@ -51,39 +52,39 @@ func (t Tier) Allows(needed Tier) bool {
 	return t.like(needed) && slices.Index(Tiers(), string(needed)) <= slices.Index(Tiers(), string(t))
 }
 
-// Cluster is an entry of the file.
+// Cluster is one entry of the trust file.
 type Cluster struct {
-	// Context is what the cluster was called by whoever wrote the entry.
+	// Context is the kubeconfig context that was used to create the entry.
 	Context string `json:"context"`
 	Server  string `json:"server"`
 	// CA is the fingerprint of the certificate authority, see Fingerprint.
 	CA string `json:"ca"`
-	// UID is that of the namespace kube-system, which changes only when the cluster is made anew.
+	// UID is the UID of the kube-system namespace. It changes only if the cluster is recreated.
 	UID        string   `json:"uid"`
 	Namespaces []string `json:"namespaces"`
 	Tier       Tier     `json:"tier"`
-	// Expires is the last day, in UTC.
+	// Expires is the last day on which the entry is valid, in UTC.
 	Expires string `json:"expires"`
 
 	place string
 }
 
-// list is the file.
+// list is the content of the trust file.
 type list struct {
 	APIVersion string    `json:"apiVersion"`
 	Kind       string    `json:"kind"`
 	Clusters   []Cluster `json:"clusters"`
 }
 
-// Refusal is why a cluster is not touched.
+// RefusalError explains why Reckon refuses to access or change a cluster.
 type Refusal struct{ Why string }
 
 func (r *Refusal) Error() string { return r.Why }
 
-// Refuse makes a Refusal.
+// Refuse returns a *RefusalError with a formatted message.
 func Refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(format, args...)} }
 
-// read reads the entries of the file. None is there before the first was written.
+// read returns the entries of the trust file. A missing file has none.
 func read(path string) ([]Cluster, error) {
 	text, err := bounded.ReadPath(path, strictyaml.MaxSize)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +119,7 @@ func parse(path string, text []byte) ([]Cluster, error) {
 	return out.Clusters, nil
 }
 
-// check refuses an entry that would trust more or less than it seems to.
+// check rejects an incomplete or invalid entry.
 func (c Cluster) check(node strictyaml.Node) error {
 	for _, f := range []struct{ name, value string }{{"server", c.Server}, {"ca", c.CA}, {"uid", c.UID}, {"expires", c.Expires}} {
 		if f.value == "" {
@@ -137,7 +138,7 @@ func (c Cluster) check(node strictyaml.Node) error {
 	return nil
 }
 
-// end is the first moment that is too late.
+// end returns the time at which the entry expires.
 func (c Cluster) end() (time.Time, error) {
 	day, err := time.Parse(time.DateOnly, c.Expires)
 	return day.AddDate(0, 0, 1), err
