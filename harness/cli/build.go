@@ -24,7 +24,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// buildFlags say what is got beside the arguments, and where it goes beside the cache.
+// buildFlags specify the drills whose components to fetch, and where to write them besides the
+// cache.
 type buildFlags struct {
 	drills              []string
 	into, export, image string
@@ -82,10 +83,10 @@ A bundle carries components to machines without a network, Go or any of these.`,
 	return cmd
 }
 
-// defaultComponents are what the default drill needs.
+// defaultComponents are the components that the default drill needs.
 var defaultComponents = []string{"etcd", "kwok", "kubernetes", "argo-rollouts"}
 
-// requestsOf are the components that are named, and those of drills.
+// buildRequests returns a request for each component that args name or that the drills need.
 func requestsOf(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
 	if len(args)+len(drills) == 0 {
 		args = defaultComponents
@@ -153,7 +154,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	return a.handOn(built, f)
 }
 
-// handOn writes the bundle and the image that are asked for.
+// exportArtifacts writes the bundle for --export and the image for --image.
 func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 	if f.export != "" {
 		if err := writeWhole(f.export, func(w io.Writer) error { return toolchain.Export(w, built) }); err != nil {
@@ -175,7 +176,8 @@ func (a *app) handOn(built []toolchain.Artifact, f buildFlags) error {
 	return nil
 }
 
-// writable says before the work that its file, if it has one, has no place.
+// checkWritable returns an error if file is a directory or its parent directory does not exist.
+// Commands call it before they start any slow work.
 func writable(file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		return fmt.Errorf("%s is a directory, expected the name of a file", file)
@@ -186,7 +188,7 @@ func writable(file string) error {
 	return nil
 }
 
-// writeWhole writes the file as a whole or not at all.
+// writeAtomically writes file completely or not at all.
 func writeWhole(file string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*")
 	if err != nil {
@@ -225,8 +227,8 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	return nil
 }
 
-// link puts a link to the program into dir, in the place of an older one. One that is
-// right stays: go test runs tests anew that look at a file which is newer.
+// link creates a symbolic link to path in dir, replacing an outdated one. It keeps a correct link,
+// because go test reruns cached tests that depend on a file with a newer timestamp.
 func link(path, dir string) error {
 	if dir == "" {
 		return nil
@@ -244,14 +246,14 @@ func link(path, dir string) error {
 	return os.Symlink(path, to)
 }
 
-// obtainable is a component of the list.
+// componentEntry is one component in the JSON output of `reckon build --list`.
 type obtainable struct {
 	Component string               `json:"component"`
 	Default   string               `json:"default"`
 	Cached    []toolchain.Artifact `json:"cached"`
 	Available []string             `json:"available"`
-	// Offline says why the registry was not asked: then these are the versions that are
-	// known to build.
+	// Offline is the reason why the registry could not be queried. If it is set, Available lists
+	// only the versions that are known to build.
 	Offline string `json:"offline,omitempty"`
 }
 
@@ -295,7 +297,7 @@ func (a *app) buildList(ctx context.Context, output string) error {
 	return page.Err()
 }
 
-// cachedVersions names each version once, with the size of all its entries.
+// cachedVersions lists each version once, with the total size of its cache entries.
 func cachedVersions(artifacts []toolchain.Artifact) []string {
 	var versions []string
 	sizes := map[string]int64{}

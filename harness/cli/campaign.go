@@ -15,20 +15,22 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// planned are the flags whose say a campaign has already, plannedGate those of a gate.
+// runPlanFlags and gatePlanFlags are the flags that cannot be combined with --resume, because the
+// saved campaign already determines them.
 var (
 	planned = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
 		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
 	plannedGate = []string{"set", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider", "node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
 )
 
-// resumable gives a command the flag to go on with a campaign.
+// addResumeFlag registers --resume.
 func resumable(cmd *cobra.Command, campaignOf *string) {
 	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "run what is left of a campaign, by default the latest, and report all of it")
 	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.Latest
 }
 
-// resumed is the campaign that --resume means: its value, or the argument.
+// campaignToResume returns the campaign that --resume selects, either by its value or by the
+// command's argument. It returns an error if one of the planned flags is set.
 func resumed(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
 	for _, name := range planned {
 		if cmd.Flags().Changed(name) {

@@ -33,7 +33,7 @@ func newCampaigns(a *app) *cobra.Command {
 	return cmd
 }
 
-// campaignLine is one campaign of the list.
+// campaignLine is one row in the output of `reckon campaigns`.
 type campaignLine struct {
 	ID       string            `json:"id"`
 	Drill    string            `json:"drill"`

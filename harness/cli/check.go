@@ -27,7 +27,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// checkFlags are the wishes of a check.
+// checkFlags are the flags of `reckon check`.
 type checkFlags struct {
 	render.Options
 	version, from, to, against, baseline string
@@ -69,11 +69,11 @@ Applications of Argo CD.
 	complete(cmd, "output", checkFormats())
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
-	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two searches of a time each need not go equally far
+	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
 	return cmd
 }
 
-// gcPercent lets the heap grow before it is collected: models make much and keep little.
+// gcPercent makes garbage collection less frequent. The models allocate a lot and retain little.
 const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
@@ -110,13 +110,14 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	return nil
 }
 
-// failing says whether something is unsafe that nobody accepts, or comes of another version of
-// the controller alone.
+// shouldFail reports whether r has an unsafe finding that is not accepted, or a workload that the
+// controller upgrade alone would disturb.
 func failing(r *findings.Report) bool {
 	return len(r.Failing()) > 0 || r.Change != nil && r.Change.Disturbed() > 0
 }
 
-// versions checks those that are given.
+// validateVersions validates --version, --from and --to, and sets f.version to the version to
+// check.
 func (f *checkFlags) versions() error {
 	if (f.from == "") != (f.to == "") { // an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
@@ -135,14 +136,15 @@ func (f *checkFlags) versions() error {
 	return nil
 }
 
-// places refuses paths that mean something else, or the same in both states.
+// validatePaths rejects a duration that was meant for --deep and, with --against, a path that would
+// refer to the same files in both states.
 func (f *checkFlags) places(paths []string) error {
 	for _, path := range slices.Concat(paths, f.Values) {
 		_, missing := os.Stat(path)
 		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
 			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
 		}
-		_, noDirectory := os.Stat(f.against) // a commit has what is above, too
+		_, noDirectory := os.Stat(f.against) // a commit also contains the parent directories
 		if f.against != "" && (filepath.IsAbs(path) || path == manifest.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
 			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory", path)
 		}
@@ -150,7 +152,7 @@ func (f *checkFlags) places(paths []string) error {
 	return nil
 }
 
-// report reads the fleet, asks, and sets apart what is accepted.
+// report loads the manifests, checks them, and separates the accepted findings.
 func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
 	known, err := exit.Interruptible(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
 	if err != nil {
@@ -201,7 +203,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 // maxBaselineSize leaves room for the findings of 100,000 workloads.
 const maxBaselineSize = 256 * bounded.MiB
 
-// readBaseline reads the findings that are known, "" for none.
+// readBaseline reads the known findings from file. An empty file name returns none.
 func readBaseline(file string) ([]findings.Finding, error) {
 	if file == "" {
 		return nil, nil

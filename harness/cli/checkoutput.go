@@ -13,19 +13,19 @@ import (
 	"reckon.dev/reckon/harness/util/atomicfile"
 )
 
-// checkOutput is a format that goes to a file, or to standard output.
+// checkOutput is an output format and its destination file. An empty file means standard output.
 type checkOutput struct {
 	format, file string
 	app          *app
 }
 
-// checkFormats are those of a check.
+// checkFormats returns the output formats of `reckon check`.
 func checkFormats() []string {
 	return []string{"text", "json", "markdown", "junit", "sarif", "github"}
 }
 
-// checkOutputs reads FORMAT and FORMAT=FILE. What is read by people goes to standard output
-// unless something else does. Taken are files that are read.
+// parseCheckOutputs parses -o values of the form FORMAT or FORMAT=FILE. Text goes to standard
+// output unless another format does. taken lists the input files, which must not be overwritten.
 func (a *app) checkOutputs(given, taken []string) ([]checkOutput, error) {
 	var out []checkOutput
 	said := ""

@@ -38,8 +38,7 @@ put back, is put back. Values that somebody has changed since stay, and are name
 	return cmd
 }
 
-// abandoned is the age at which a temporary directory of a build cannot belong
-// to a builder that is still at work on it.
+// abandonedAge is the age after which a temporary build directory cannot belong to a running build.
 const abandoned = 6 * time.Hour
 
 func (a *app) clean(ctx context.Context, all bool) error {

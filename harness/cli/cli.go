@@ -1,5 +1,5 @@
-// Package cli is Reckon's command line: one file a verb, flags and streams in,
-// an exit code out.
+// Package cli implements Reckon's command line. Each command parses its flags, calls a package
+// below harness/workflow, prints the result and returns an exit code.
 package cli
 
 import (
@@ -24,10 +24,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// IO are the streams and the surroundings of a command.
+// IO holds the output streams, environment and clock of a command.
 type IO struct {
 	Out, Err io.Writer
-	// Getenv looks an environment variable up.
+	// Getenv returns the value of an environment variable.
 	Getenv func(string) string
 	Clock  clock.WithTicker
 }
@@ -46,7 +46,7 @@ func Main(ctx context.Context, args []string, streams IO) int {
 		return exit.Pass
 	}
 	code, ok := errors.AsType[*exit.Error](err)
-	if !ok { // of cobra: flags and numbers of arguments
+	if !ok { // cobra rejected a flag or the number of arguments
 		code = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
 	if code = code.OrInterrupted(ctx); code.Err != nil {
@@ -55,8 +55,8 @@ func Main(ctx context.Context, args []string, streams IO) int {
 	return code.Code
 }
 
-// endings are the signals that end a command with its clean-up. A hang-up is
-// one unless we were started to outlive it (nohup).
+// shutdownSignals returns the signals that make a command clean up and exit. SIGHUP is left out if
+// the process was started with it ignored, as by nohup.
 func endings() []os.Signal {
 	out := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
@@ -65,7 +65,7 @@ func endings() []os.Signal {
 	return out
 }
 
-// app is what the verbs share.
+// app holds the streams and global flags that all commands share.
 type app struct {
 	IO
 	quiet, verbose bool
@@ -76,7 +76,7 @@ type app struct {
 	goos           string   // replaces runtime.GOOS in tests
 }
 
-// helpWidth is that of the help where no terminal says how wide it is.
+// helpWidth is the width of the help text when standard output is not a terminal.
 const helpWidth = 80
 
 func newRoot(a *app) *cobra.Command {
@@ -111,7 +111,8 @@ controller version predicts.
 	return root
 }
 
-// endsAtOnce is for commands that leave nothing to clean up.
+// interruptible makes cmd return immediately on a signal. Use it only for commands that have
+// nothing to clean up.
 func endsAtOnce(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -121,8 +122,8 @@ func endsAtOnce(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// group makes a command whose work is done by its subcommands: on its own it
-// prints its help, and an unknown subcommand is an error.
+// asGroup configures a command that only has subcommands. It prints its help when called alone, and
+// rejects an unknown subcommand.
 func group(cmd *cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -138,7 +139,7 @@ func group(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// cacheDir is the directory of everything that outlives a run.
+// cacheDir returns the directory for data that outlives a run.
 func (a *app) cacheDir() (string, error) {
 	if a.cache != "" {
 		return filepath.Abs(a.cache)
@@ -150,7 +151,7 @@ func (a *app) cacheDir() (string, error) {
 	return dir, err
 }
 
-// advised says what helps against an error that its cause does not explain.
+// withCacheHint suggests --cache if err is a failure to create the default cache directory.
 func (a *app) advised(err error) error {
 	path, ok := errors.AsType[*fs.PathError](err)
 	cache, cacheErr := a.cacheDir()
@@ -160,7 +161,7 @@ func (a *app) advised(err error) error {
 	return fmt.Errorf("%w: the cache %s cannot be made, --cache DIR names another", err, cache)
 }
 
-// clustersDir holds the clusters, each in a directory of its own.
+// clustersDir returns the directory that has one subdirectory for each cluster.
 func (a *app) clustersDir() (string, error) {
 	dir, err := filepath.Abs(a.clusters)
 	if a.clusters == "" {

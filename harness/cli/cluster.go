@@ -30,15 +30,16 @@ func newCluster(a *app) *cobra.Command {
 	return cmd
 }
 
-// upFlags are what a cluster may be asked to be.
+// upFlags are the flags of `reckon cluster up`.
 type upFlags struct {
 	name, provider, nodeImage string
 	nodes, workers            int
 	audit                     bool
-	// version is that of Kubernetes, versions what --version says, COMPONENT=VERSION.
+	// version is the Kubernetes version. versions are the values of --version, as
+	// COMPONENT=VERSION.
 	version  string
 	versions []string
-	// rollouts is the version of Argo Rollouts, empty for a cluster without.
+	// rollouts is the Argo Rollouts version, or empty if the controller is not to be started.
 	rollouts string
 	output   string
 }
@@ -78,7 +79,7 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 	return cmd
 }
 
-// check refuses flags of the other provider.
+// check validates the flags, rejects those of another provider, and resolves the versions.
 func (f *upFlags) check(changed func(string) bool) error {
 	provider, err := cluster.Describe(f.provider)
 	if err != nil {
@@ -123,10 +124,10 @@ func (f *upFlags) check(changed func(string) bool) error {
 	return nil
 }
 
-// fieldFlags are the flags for fields of a drill's spec.cluster.
+// fieldFlags maps the fields of a drill's spec.cluster to the equivalent flags.
 var fieldFlags = map[string]string{cluster.FieldNodes: "nodes", cluster.FieldWorkers: "workers", cluster.FieldNodeImage: "node-image"}
 
-// inPlay are the components that a cluster to play with can have at a version.
+// upComponents are the components whose version `reckon cluster up` accepts.
 var inPlay = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
 func (f *upFlags) settleVersion(component, version string) error {
@@ -156,7 +157,7 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	if of, _ := cluster.Describe(f.provider); of.Uses(cluster.FieldWorkers) {
 		opts.Nodes = f.workers + 1
 	}
-	rollouts, err := a.rolloutsToPlay(ctx, f, st) // before a cluster: it may take half an hour
+	rollouts, err := a.rolloutsToPlay(ctx, f, st) // build before starting a cluster: it may take half an hour
 	if err != nil {
 		return err
 	}
@@ -188,7 +189,8 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	return nil
 }
 
-// rolloutsToPlay builds the controller that is wished for, nil if none is.
+// buildRollouts builds the requested Argo Rollouts controller. It returns nil if none was
+// requested.
 func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *progress.Printer) (*engine.Rollouts, error) {
 	if f.rollouts == "" {
 		return nil, nil
@@ -209,7 +211,7 @@ func (a *app) rolloutsToPlay(ctx context.Context, f upFlags, st *progress.Printe
 	return &engine.Rollouts{Builder: b, Clock: a.Clock, Root: root, Parts: engine.Parts{scenario.ArgoRollouts: artifact}}, nil
 }
 
-// provider makes what a cluster to play with is made by, and builds its parts.
+// provider returns the provider for `reckon cluster up` and builds the binaries that it needs.
 func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cluster.Provider, error) {
 	root, err := a.clustersDir()
 	if err != nil {
@@ -220,7 +222,7 @@ func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cl
 		return nil, exit.UsageError(err)
 	}
 	m := providers.Means{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage, Progress: func(step string) { st.Printf("%s", step) }}
-	if !cluster.Offered(f.provider).Has(cluster.Kubelet) { // else its nodes have them
+	if !cluster.Offered(f.provider).Has(cluster.Kubelet) { // a real node's image already contains the binaries
 		if m.Parts, err = e.Build(ctx, plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
 			return nil, exit.BuildError(ctx, err)
 		}
@@ -229,7 +231,7 @@ func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cl
 	return provider, exit.UsageError(err)
 }
 
-// providers are all that may have clusters here.
+// providers returns every provider that may have clusters on this machine.
 func (a *app) providers() ([]cluster.Provider, error) {
 	root, err := a.clustersDir()
 	if err != nil {
@@ -276,7 +278,8 @@ func (a *app) clusterDown(ctx context.Context, args []string) error {
 	return nil
 }
 
-// chooseCluster is the one that is named, or the only one that a command left up.
+// chooseCluster returns the cluster that args name or, without a name, the only cluster that
+// `reckon cluster up` started.
 func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error) {
 	if len(args) == 1 {
 		for _, c := range all {

@@ -67,8 +67,8 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	return &exit.Error{Code: code}
 }
 
-// comparedCode is as diff's where it can be: what was not compared is neither the
-// same nor different.
+// comparisonExitCode follows diff: 0 if nothing differs and 1 if something does. An incomplete
+// comparison without differences is inconclusive.
 func comparedCode(c compare.Comparison) int {
 	switch {
 	case c.Differences() > 0:

@@ -14,14 +14,14 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// complete offers fixed values of a flag.
+// complete registers fixed shell completions for a flag.
 func complete(cmd *cobra.Command, flag string, values []string) {
 	completeBy(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
 
 func completeBy(cmd *cobra.Command, flag string, by cobra.CompletionFunc) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, by); err != nil {
-		panic(err) // the flag is not there, or has one
+		panic(err) // the flag does not exist or already has a completion
 	}
 }
 
@@ -35,8 +35,8 @@ func completeDrills(_ *cobra.Command, args []string, _ string) ([]string, cobra.
 	return slices.Compact(names), cobra.ShellCompDirectiveDefault
 }
 
-// completeSet offers the parameters of the drill that is named already, else of all
-// scenarios, and the values of those that have a choice.
+// completeSet offers the parameters of the drill in args, or of all scenarios if there is none. For
+// an enumerated parameter it also offers the values.
 func completeSet(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 	var out []string
 	for _, s := range scenariosOf(args) {
@@ -105,7 +105,7 @@ func completeCampaigns(results *string, others cobra.ShellCompDirective) cobra.C
 	}
 }
 
-// completeGate offers components that a gate has a drill for, and their releases.
+// completeGate offers the components that have a default gate drill, and then their releases.
 func completeGate(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) == 0 {
 		return []string{scenario.ArgoRollouts, scenario.Kubernetes}, cobra.ShellCompDirectiveNoFileComp

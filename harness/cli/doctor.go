@@ -31,11 +31,11 @@ func newDoctor(a *app) *cobra.Command {
 	return cmd
 }
 
-// finding is one line of the doctor: what was looked at, what it means.
+// diagnosis is the result of one check of `reckon doctor`.
 type finding struct {
 	ok       bool
 	what     string
-	optional bool // lacking it, drills on embedded clusters still work
+	optional bool // drills on embedded clusters work even if this check fails
 }
 
 func (a *app) doctor(ctx context.Context, output string) error {
@@ -57,10 +57,10 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	var all []finding
 	for _, look := range looks {
 		found := within(ctx, look)
-		if ctx.Err() != nil { // what was found then is no finding
+		if ctx.Err() != nil { // the results of an interrupted check are unreliable
 			return &exit.Error{Code: exit.Aborted, Err: errors.New("interrupted: not everything was looked at")}
 		}
-		if all = append(all, found...); output == "text" { // each as soon as it is known
+		if all = append(all, found...); output == "text" { // print each result as soon as it is known
 			a.tell(found)
 		}
 	}
@@ -75,8 +75,8 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	return nil
 }
 
-// lookTimeout is how long the doctor looks at one thing, far beyond what it takes:
-// an engine or a registry that hangs is a finding, and keeps nobody.
+// diagnosisTimeout limits each group of checks, so that a hanging container engine or registry is
+// reported and does not block the command. It is far longer than the checks normally take.
 const lookTimeout = 2 * time.Minute
 
 func within(ctx context.Context, look func(context.Context) []finding) []finding {
@@ -85,7 +85,7 @@ func within(ctx context.Context, look func(context.Context) []finding) []finding
 	return look(ctx)
 }
 
-// lacks counts the findings without which nothing works.
+// countFailures counts the failed checks that are not optional.
 func lacks(all []finding) int {
 	return len(all) - len(slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return !f.ok && !f.optional }))
 }

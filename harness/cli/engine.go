@@ -44,7 +44,7 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 		Results: results, Builder: builder, Clock: a.Clock, Keep: keep, Reckon: ownVersion(), Progress: st.RunStep,
 		Provider: func(cell plan.Cell, parts engine.Parts) (cluster.Provider, error) {
 			m := providers.Means{Root: clusters, Parts: parts, Builder: builder, Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
-			if cluster.Offered(cell.Provider).Has(cluster.Kubelet) { // which takes long enough to tell of its parts
+			if cluster.Offered(cell.Provider).Has(cluster.Kubelet) { // real nodes start slowly, so report each step
 				m.Progress = func(step string) { st.Printf("%s", step) }
 			}
 			return providers.New(cell.Provider, m)
@@ -52,12 +52,12 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	}, nil
 }
 
-// fromFlag is for commands that get components.
+// addFromFlag registers --from on a command that downloads or builds components.
 func (a *app) fromFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+strings.Join(toolchain.Choices(), ", ")+" (default: all of these)")
 }
 
-// textOptions: colours and width of a terminal, neither without one.
+// textOptions returns the options for text output. Colour and width are set only for a terminal.
 func (a *app) textOptions() report.TextOptions {
 	f, ok := a.Out.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// oneName makes --format and --output the same flag of every command.
+// normalizeFlagName makes --format an alias of --output in every command.
 func oneName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	if name == "format" {
 		name = "output"
@@ -25,7 +25,7 @@ func oneName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(name)
 }
 
-// outputs gives a command the flag for what it prints, text unless it is asked otherwise.
+// addOutputFlag registers --output with the known formats. The first one is the default.
 func outputs(cmd *cobra.Command, output *string, known ...string) {
 	last := len(known) - 1
 	cmd.Flags().StringVarP(output, "output", "o", known[0], strings.Join(known[:last], ", ")+" or "+known[last])
@@ -40,8 +40,8 @@ func oneOf(what, got string, known []string) error {
 	return fmt.Errorf("unknown %s %q%s, expected one of %s", what, got, suggest.Hint(got, known), strings.Join(known, ", "))
 }
 
-// unknownFlag adds to the error of a flag that a command does not have what was likely meant:
-// a parameter of a scenario, or the nearest flag.
+// explainUnknownFlag adds a suggestion to the error for an unknown flag: --set if the name is a
+// scenario parameter, otherwise the most similar name.
 func unknownFlag(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
@@ -61,14 +61,16 @@ func unknownFlag(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s", err, suggest.Hint(name, known))
 }
 
-// subjects are the flags that say what a command is about, with what each takes. Left empty, as by
-// a shell variable that is not set, the command would answer about something else, and may pass.
+// targetFlags maps the flags that select a command's target to a description of their value. They
+// must not be empty: with an unset shell variable, the command would evaluate a different target
+// and might pass.
 var subjects = map[string]string{
 	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
 }
 
-// emptyAsBefore are those of them that the first release took as not given, which scripts may rely on.
+// mayBeEmpty lists the target flags for which the first release treated an empty value as unset.
+// Scripts may rely on that.
 var emptyAsBefore = []string{"gate --drill", "gate --fleet", "run --plan", "cluster up --kubernetes"}
 
 func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
@@ -85,11 +87,11 @@ func (a *app) checkSubjects(cmd *cobra.Command, _ []string) (err error) {
 	return exit.UsageError(err)
 }
 
-// drillArg wants the one argument that says what is asked about.
+// requireDrillArg requires exactly one argument, the drill or scenario.
 func drillArg(cmd *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
-		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // flags, and scenarios too
+		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // each is both a flag and a scenario
 			if cmd.Flags().Changed(kind) {
 				return fmt.Errorf("expected what happens to it: the scenario %s takes any script, and `reckon scenarios` lists others", kind)
 			}
@@ -101,7 +103,7 @@ func drillArg(cmd *cobra.Command, args []string) error {
 	return fmt.Errorf("expected one drill or scenario, not %q too; a parameter is set with --set NAME=VALUE, each with a --set of its own", args[1])
 }
 
-// before adds a check of a command's flags.
+// addPreRunCheck adds a flag validation to cmd. Its error becomes a usage error.
 func before(cmd *cobra.Command, check func(*cobra.Command) error) {
 	earlier := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
@@ -114,7 +116,7 @@ func before(cmd *cobra.Command, check func(*cobra.Command) error) {
 	}
 }
 
-// examples are commands as the help shows them.
+// examples formats command lines for the help text.
 func examples(commands ...string) string { return "  " + strings.Join(commands, "\n  ") }
 
 func parallelFlag(cmd *cobra.Command, parallel *int) {
@@ -125,14 +127,14 @@ func resultsFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "results", lookup.DefaultResults, "directory for results")
 }
 
-// meanings are what the help says of the codes.
+// exitCodeMeanings describes each exit code for the help text.
 var meanings = map[int]string{
 	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken", exit.Usage: "usage, drill file, or a component that cannot be had",
 	exit.Inconclusive: "inconclusive: too little was seen to tell", exit.Invalid: "invalid: the environment or the recorder failed",
 	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on", exit.Cleanup: "something is left that reckon clean removes",
 }
 
-// exits lists exit codes for a command's help.
+// exitCodesHelp formats a list of exit codes for a command's help text.
 func exits(codes ...int) string {
 	out := "Exit codes:"
 	for _, code := range codes {

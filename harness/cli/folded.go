@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// mostAlike is how many claims in a row may say the same of one object each.
+// maxRepeatedClaims is the longest run of equal claims that is printed in full.
 const mostAlike = 3
 
-// folded makes one line of claims in a row that say the same of many objects, such as the
-// Rollouts of a fleet that nothing happens to.
+// collapseClaims replaces a long run of claims that differ only in their ID with one line. This
+// happens, for example, when an upgrade affects none of many Rollouts.
 func folded(claims []answer) []answer {
 	var out []answer
 	for len(claims) > 0 {

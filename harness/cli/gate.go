@@ -20,7 +20,7 @@ type gateFlags struct {
 	recorded, results, output, resume string
 }
 
-// committed is where the recordings of releases are.
+// defaultBaselines is the directory of the committed recordings of each release.
 const committed = "results/baselines"
 
 func newGate(a *app) *cobra.Command {
@@ -70,7 +70,7 @@ interrupted one left.
 	return cmd
 }
 
-// newGatePlan is plan for a gate.
+// newGatePlan returns the command `reckon plan gate`.
 func newGatePlan(a *app) *cobra.Command {
 	f := &gateFlags{}
 	cmd := f.command(a)
@@ -89,7 +89,7 @@ func newGatePlan(a *app) *cobra.Command {
 	return cmd
 }
 
-// command has the arguments and flags that say what a gate runs.
+// command returns a command with the arguments and flags that `gate` and `plan gate` share.
 func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "gate COMPONENT OLD NEW", Args: baselinesArgs(3), ValidArgsFunction: completeGate}
 	overrideFlags(cmd, &f.Overrides)
@@ -104,8 +104,8 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	return cmd
 }
 
-// baselinesArgs wants n arguments. A directory for --baselines that stands apart from it
-// is one too many.
+// baselinesArgs requires n arguments. It explains the extra argument that results from writing
+// `--baselines DIR` instead of `--baselines=DIR`.
 func baselinesArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == n+1 && cmd.Flags().Changed("baselines") {
@@ -153,7 +153,7 @@ func (a *app) decider(output string) upgrade.DecideFunc {
 	}
 }
 
-// decide compares and prints, and ends with the gate's exit code.
+// decide compares the gate's runs, prints the decision, and returns an error with its exit code.
 func (a *app) decide(f *upgrade.Gate, sides upgrade.Runs, codes []int, output string) error {
 	c, err := lookup.Compare(f.Component+" "+f.From, sides[0], f.Component+" "+f.To, sides[1])
 	if err != nil {

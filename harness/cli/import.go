@@ -34,7 +34,7 @@ type importFlags struct {
 	versions                  []string
 }
 
-// flagsFor are those that say something of a kind of evidence.
+// flagsByKind lists the flags that apply to each kind of evidence.
 var flagsFor = map[importer.Kind][]string{
 	importer.Log:    {"name", "version", "revision", "rollout"},
 	importer.Watch:  {"name", "version"},
@@ -183,7 +183,8 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 	return a.told([]report.Run{out.Run}, []engine.RunDir{out.Dir}, f.output)
 }
 
-// unaskedFirst prints the notes of what was not asked, and returns the others.
+// printSkippedNotes prints the notes about claims that could not be evaluated, and returns the
+// other notes.
 func (a *app) unaskedFirst(notes []string) (others []string) {
 	page := a.page()
 	for _, note := range notes {

@@ -66,7 +66,8 @@ func (a *app) judge(dirs []string, output string) error {
 	return &exit.Error{Code: code}
 }
 
-// checkRunDir tells a mistyped path from a run that cannot be judged.
+// checkRunDir returns a usage error if dir does not exist, so that a mistyped path is not reported
+// as an invalid run.
 func checkRunDir(dir string) error {
 	if slices.Contains(lookup.Embedded(), engine.RunDir(filepath.Clean(dir))) {
 		return nil
@@ -77,7 +78,7 @@ func checkRunDir(dir string) error {
 	return nil
 }
 
-// noteChange says when today's verdict differs from the recorded one.
+// warnIfVerdictChanged prints a warning if v differs from the verdict stored in dir.
 func (a *app) noteChange(dir string, v judge.Verdict) {
 	old, err := bounded.ReadFile(engine.RunDir(dir).File(engine.VerdictFile), engine.MaxJSONSize)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster/providers"
 )
 
-// kindFindings are what real clusters need beyond what all drills need.
+// diagnoseKind checks the additional prerequisites of kind clusters.
 func (a *app) kindFindings(ctx context.Context) []finding {
 	root, err := a.clustersDir()
 	if err != nil {
@@ -24,7 +24,7 @@ func (a *app) kindFindings(ctx context.Context) []finding {
 	return out
 }
 
-// nodeBuild says whether a node image can be built here.
+// diagnoseNodeBuild checks whether this machine can build a kind node image.
 func nodeBuild(ctx context.Context) finding {
 	var missing []string
 	for _, tool := range []string{"debootstrap", "gcc", "pkg-config"} {

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// listed is a scenario or a drill in a list.
+// listEntry is one row in the output of `reckon scenarios` or `reckon drills`.
 type listed struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary"`
@@ -46,14 +46,14 @@ func newScenarios(a *app) *cobra.Command {
 	return cmd
 }
 
-// page is for lists, plans and answer keys.
+// page returns a writer for text and tables on standard output.
 func (a *app) page() *report.Page { return report.NewPage(a.Out, a.textOptions().Width) }
 
 func (a *app) list(all []listed, output string) error {
 	if output == "json" {
 		return encode(a.Out, all)
 	}
-	// Without heads, as the first column is what scripts read.
+	// Omit the header row, because scripts read the first column.
 	page, rows := a.page(), [][]string{}
 	for _, l := range all {
 		rows = append(rows, []string{l.Name, l.Summary})
@@ -62,7 +62,7 @@ func (a *app) list(all []listed, output string) error {
 	return page.Err()
 }
 
-// described is all that a drill can say to a scenario.
+// scenarioDescription lists a scenario's requirements, components, parameters and guards.
 type described struct {
 	listed
 	Needs      []string            `json:"needs"`
@@ -71,7 +71,7 @@ type described struct {
 	Guards     map[string]string   `json:"guards,omitempty"`
 }
 
-// parameter is a scenario.Param with the names that JSON has for it.
+// parameter is a scenario.Param with JSON tags.
 type parameter struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`

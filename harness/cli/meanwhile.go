@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// meanwhile answers a campaign of few cells before it begins, if components must be got
-// first: what the model says needs none of them, and compiling them takes long.
+// previewPredictions prints the predictions of a small campaign if its components are not cached
+// yet. Predictions need no components, and compiling them takes a long time.
 func (a *app) meanwhile(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
 	if a.quiet || len(cells) > report.Few {
 		return
@@ -26,13 +26,13 @@ func (a *app) meanwhile(b *toolchain.Builder, st *progress.Printer, cells []plan
 		return
 	}
 	beside := *a
-	beside.Out = a.Err                                          // what is read on standard output is the runs'
-	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // its errors are the runs' too
+	beside.Out = a.Err                                          // standard output is reserved for the results
+	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // the runs will report the same errors
 	fmt.Fprintln(a.Err)
 	st.Printf("the runs wait for %s", waitingFor(lacking, runtime.GOMAXPROCS(0)))
 }
 
-// missing are the components of cells that are not in the cache.
+// uncachedComponents returns the components that the cells need and that are not in the cache.
 func missing(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
 	var out []toolchain.Request
 	for _, c := range cells {
@@ -45,7 +45,7 @@ func missing(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
 	return out
 }
 
-// waitingFor names components, and says how long they take at most.
+// describeBuildWait lists the components and estimates the longest time needed to get them.
 func waitingFor(missing []toolchain.Request, processors int) string {
 	var names []string
 	var compiling time.Duration

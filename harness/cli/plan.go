@@ -107,11 +107,11 @@ func clusterOf(c plan.Cell) string {
 	return "own"
 }
 
-// footnote says what is made where.
+// resourceNotes describes the clusters and other resources that the plan creates.
 func footnote(p *plan.Plan) []string {
 	var out []string
 	for _, name := range cluster.Providers() {
-		provider, _ := cluster.Describe(name) // is one of them
+		provider, _ := cluster.Describe(name) // cannot fail: name comes from Providers
 		on := slices.DeleteFunc(slices.Clone(p.Cells), func(c plan.Cell) bool { return c.Provider != name })
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return !c.SharesCluster }) {
 			out = append(out, "own: the run makes, and removes again, "+provider.Makes)

@@ -13,13 +13,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 )
 
-// podsFlags say in which pods a campaign runs.
+// jobFlags are the flags that run a campaign in the pods of a Job.
 type podsFlags struct {
 	campaign.Pods
 	cpu string
 }
 
-// ofPods are the flags that mean nothing without --on.
+// jobOnlyFlags are the flags that require --on.
 var ofPods = []string{"namespace", "image", "shards", "cpu", "arch"}
 
 func (f *podsFlags) add(cmd *cobra.Command) {

@@ -34,7 +34,7 @@ func newPredict(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 			name := args[0]
-			if slices.Contains(scenarios.Names(), name) { // also where a drill has the same name
+			if slices.Contains(scenarios.Names(), name) { // prefer the scenario to a drill of the same name
 				name = drills.ScenarioPrefix + name
 			}
 			p, err := lookup.Plan(cmd.Context(), name, o)
@@ -50,7 +50,7 @@ func newPredict(a *app) *cobra.Command {
 	return cmd
 }
 
-// answerKey is the JSON form of a prediction.
+// cellPrediction is the prediction for one cell, as `reckon predict` prints it.
 type answerKey struct {
 	Cell   string        `json:"cell"`
 	Model  string        `json:"model"`
@@ -94,7 +94,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		key := keyOf(c.Name, prediction)
 		if output == "text" {
 			key.Claims, key.changed = folded(key.Claims), scenario.Changed(s.Defaults(), params)
-			if a.verbose || len(p.Cells) <= report.Few { // it takes as long as some dozens of predictions
+			if a.verbose || len(p.Cells) <= report.Few { // this costs as much as dozens of predictions
 				key.turns = scenario.Turns(s, in, prediction)
 			}
 		}
@@ -185,7 +185,8 @@ func guardRows(guards []guardAnswer) [][]string {
 	return rows
 }
 
-// versionsOf names what a cell is about: Kubernetes, or what is under test on it.
+// describeVersions lists a cell's component versions. It omits Kubernetes if the cell tests Argo
+// Rollouts.
 func versionsOf(c plan.Cell) string {
 	out := slices.DeleteFunc(c.Components(), func(text string) bool {
 		return strings.HasPrefix(text, scenario.Kubernetes+" ") && c.Versions[scenario.ArgoRollouts] != ""

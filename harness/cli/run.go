@@ -108,7 +108,7 @@ same flags: --plan takes the hash that it prints.
 	return cmd
 }
 
-// runAnew begins a drill in the place that the flags name.
+// startRun starts a drill locally, in a Job (--on) or on an existing cluster (--context).
 func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
 	if f.output == roleOutput {
 		if f.pods.Namespace == "" {
@@ -125,7 +125,7 @@ func (a *app) runAnew(cmd *cobra.Command, drill string, f *runFlags) error {
 	return a.run(cmd.Context(), drill, f)
 }
 
-// overrideFlags are the wishes that run, plan and predict share.
+// addOverrideFlags registers the flags that override a drill's parameters, versions and provider.
 func overrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringArrayVar(&o.Set, "set", nil, "set a parameter, PARAMETER=YAML")
 	cmd.Flags().StringVar(&o.Rollout, "rollout", "", "ask about a Rollout of your own: its manifest, - for standard input, or FILE#NAMESPACE/NAME; with --context NAMESPACE/NAME")
@@ -180,8 +180,8 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	return err
 }
 
-// Suite is the suite of a plan for callers that bring their own Ginkgo, such
-// as `go test`. What a cell needs is built when its spec runs.
+// Suite returns the suite of a plan for callers that run Ginkgo themselves, such as `go test`. A
+// cell's components are built when its spec runs.
 func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 	a := &app{IO: streams}
 	e, err := a.engine(results, false, a.newStatus())
@@ -191,8 +191,8 @@ func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 	return &suite.Suite{Plan: p, Run: executor.BuildAndRun(e), Close: e.Close}, nil
 }
 
-// finish prints the verdicts and picks the exit code, from those of the runs and those
-// that apply to all of them. Page is where all of them stand together.
+// printResults prints the verdicts and returns an error with the worst exit code of the results and
+// of codes. page is the path of the campaign's HTML page.
 func (a *app) finish(results []suite.Result, output, page string, codes ...int) error {
 	for _, r := range results {
 		codes = append(codes, exit.ForResult(r)...)
@@ -200,7 +200,7 @@ func (a *app) finish(results []suite.Result, output, page string, codes ...int) 
 	executor.PrintRunErrors(a.Err, results)
 	runs, dirs := executor.JudgedRuns(results)
 	code, missing := exit.Worst(codes), len(results)-len(runs)
-	if missing > 0 && output == "markdown" { // before a headline that does not know of them
+	if missing > 0 && output == "markdown" { // must come first: the headline ignores missing runs
 		fmt.Fprintf(a.Out, "> **NOT DONE**: %d of %d runs have no verdict\n\n", missing, len(results))
 	}
 	if err := a.print(runs, output, code); err != nil {
@@ -218,8 +218,8 @@ func (a *app) finish(results []suite.Result, output, page string, codes ...int) 
 	return &exit.Error{Code: code}
 }
 
-// printPaths says where the reports are: of many runs only those that did not pass, and the
-// page of all.
+// printPaths prints the paths of the reports. For a large campaign it prints only those of runs
+// that did not pass, followed by the campaign's page.
 func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 	many := len(runs) > report.Few
 	fmt.Fprintln(a.Out)
@@ -236,7 +236,7 @@ func (a *app) printPaths(runs []report.Run, dirs []engine.RunDir, page string) {
 	}
 }
 
-// lastLine ends what text tells of runs.
+// printSummary prints the summary line that ends text output.
 func (a *app) lastLine(runs []report.Run, missing int, output string) error {
 	if output != "text" {
 		return nil

@@ -20,10 +20,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/scripted"
 )
 
-// mostMoves bounds --moves: scripts grow in number four- to fivefold with each.
+// maxMoves limits --moves. Each additional move multiplies the number of scripts by four to five.
 const mostMoves = 20
 
-// searchMemory is where garbage is collected at the latest, in bytes.
+// searchMemoryLimit is the Go runtime's soft memory limit during a search, in bytes.
 const searchMemory = 800 << 20
 
 type searchFlags struct {

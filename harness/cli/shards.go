@@ -10,14 +10,15 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// dealtShard is a shard as `reckon plan --shards` tells of it.
+// shardSummary is one shard in the output of `reckon plan --shards`.
 type dealtShard struct {
 	Shard       plan.Shard `json:"shard"`
 	Cells       []string   `json:"cells"`
 	ExpectedSec float64    `json:"expectedSeconds"`
 }
 
-// tellShards prints how a plan is dealt to so many machines, or what a CI starts them by.
+// printShardPlan prints how the cells are distributed over the shards, or the job matrix for a CI
+// system.
 func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
 	dealt, err := plan.Deal(p.Cells, shards)
 	if err != nil {
@@ -35,7 +36,7 @@ func (a *app) tellShards(p *plan.Plan, shards int, output string) error {
 	switch list := strings.Join(names, ", "); output {
 	case "json":
 		return encode(a.Out, out)
-	case "github": // JSON, for fromJSON(), which is YAML as well
+	case "github": // JSON for fromJSON(); it is also valid YAML
 		_, err = fmt.Fprintf(a.Out, "{\"shard\": [%s]}\n", list)
 	case "gitlab":
 		_, err = fmt.Fprintf(a.Out, "drill: {parallel: {matrix: [{SHARD: [%s]}]}}\n", list)

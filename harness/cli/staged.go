@@ -25,7 +25,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// stagedFlags are the flags of a drill on an existing cluster.
+// liveDrillFlags are the flags of a drill on an existing cluster.
 type stagedFlags struct {
 	yoursFlags
 	rbac       rbacFlags
@@ -42,19 +42,20 @@ func allowDriftFlag(cmd *cobra.Command, allow *bool) {
 	})
 }
 
-// journals is where drills on clusters of somebody's write down what they change.
+// journalDir returns the directory in which drills record their changes to existing clusters.
 func (a *app) journals() (string, error) {
 	cache, err := a.cacheDir()
 	return filepath.Join(cache, "staged"), err
 }
 
-// stagedDrill is a drill for a Rollout on a cluster of somebody's, of which nothing was asked yet.
+// newLiveDrill returns a drill for a Rollout on an existing cluster. It does not contact the
+// cluster.
 func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.Rollout, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
 		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q", o.Rollout))
 	}
-	o.Rollout, o.Versions = "", nil // are those of the cluster
+	o.Rollout, o.Versions = "", nil // both are read from the cluster later
 	p, err := lookup.Plan(ctx, arg, o)
 	if err != nil {
 		return nil, err
@@ -76,7 +77,7 @@ func (a *app) stagedDrill(ctx context.Context, arg string, o plan.Overrides) (*l
 	}, err
 }
 
-// loadStaged loads a drill for the Rollout that --rollout names, and the tier needed to run it.
+// loadLiveDrill loads a drill for the Rollout that --rollout names, and the tier needed to run it.
 func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.Rollout == "" {
 		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
@@ -90,7 +91,7 @@ func (a *app) loadStaged(ctx context.Context, arg string, o plan.Overrides, allo
 	return d, tier, exit.UsageError(err)
 }
 
-// planStaged prints what a drill would do on an existing cluster. It needs read access only.
+// planLiveDrill prints what a drill would do on an existing cluster. It needs read access only.
 func (a *app) planStaged(ctx context.Context, arg string, f stagedFlags, o plan.Overrides, output string) error {
 	d, tier, err := a.loadStaged(ctx, arg, o, f.allowDrift)
 	if err != nil {
@@ -200,7 +201,7 @@ func leftOf(r livedrill.Rest) string {
 	return text
 }
 
-// runStaged plays a drill on a Rollout of somebody's, as a plan has shown it.
+// runLiveDrill runs a drill on an existing cluster, provided that its plan has the hash in --plan.
 func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *runFlags) error {
 	if f.planHash == "" {
 		return &exit.Error{Code: exit.Refused, Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
@@ -245,7 +246,7 @@ func (a *app) runStaged(ctx context.Context, arg string, yours yoursFlags, f *ru
 	return &exit.Error{Code: code}
 }
 
-// printStagedRun prints the report of a drill, if it has one.
+// printLiveRun prints the report of a drill, if it has one.
 func (a *app) printStagedRun(result livedrill.Result, output string, code int) error {
 	if result.Run.Verdict.Outcome == "" {
 		return nil
@@ -260,7 +261,7 @@ func (a *app) printStagedRun(result livedrill.Result, output string, code int) e
 	return a.lastLine(runs, 0, output)
 }
 
-// codeOfStaged is that of a drill that did not come to its end.
+// liveDrillExitCode returns the exit code of a drill that ended early with err.
 func codeOfStaged(ctx context.Context, err error) int {
 	_, ended := errors.AsType[*livedrill.EndedError](err)
 	switch {
@@ -272,7 +273,7 @@ func codeOfStaged(ctx context.Context, err error) int {
 	return exit.Invalid
 }
 
-// cleanYours puts back what drills left on a cluster of somebody's.
+// cleanLiveCluster reverts the changes that drills left on an existing cluster.
 func (a *app) cleanYours(ctx context.Context, f yoursFlags) error {
 	access, err := a.openTrusted(ctx, f, trust.Wish{Context: f.context, Tier: trust.Watch})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// yoursFlags name a cluster that is somebody's.
+// contextFlags select an existing cluster and the trust file.
 type yoursFlags struct{ context, kubeconfig, trust string }
 
 func (f *yoursFlags) add(cmd *cobra.Command) {
@@ -35,7 +35,7 @@ func (a *app) openTrusted(ctx context.Context, f yoursFlags, w trust.Wish) (*tru
 	})
 }
 
-// trustDays is how long trust lasts that nobody gave an end.
+// defaultTrustDays is how long a cluster stays trusted without --expires.
 const trustDays = 90
 
 func newTrust(a *app) *cobra.Command {

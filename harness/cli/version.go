@@ -31,8 +31,7 @@ func newVersion(a *app) *cobra.Command {
 	return cmd
 }
 
-// versions are those of reckon, of the Go that compiled it, and of what it gets unless
-// another version is asked for.
+// versionInfo lists the versions of Reckon and of Go, and the default version of each component.
 type versions struct {
 	Reckon     string            `json:"reckon"`
 	Commit     string            `json:"commit,omitempty"`
@@ -61,18 +60,18 @@ func (a *app) printVersions(v versions) error {
 	return page.Err()
 }
 
-// Set by the linker (see Makefile), since Go stamps nothing in a git worktree nor with
-// -buildvcs=false.
+// The linker sets these (see the Makefile), because Go does not embed VCS information in a git
+// worktree or with -buildvcs=false.
 var (
 	revision     string // git describe --long
-	revisionTime string // of the commit, in seconds since 1970
+	revisionTime string // commit time in Unix seconds
 )
 
-// unversioned is a build that nothing is known of. It comes before all others.
+// unversioned is the version of a build without VCS information. It sorts before all others.
 const unversioned = "v0.0.0-0+unknown"
 
-// ownVersion is a tag, or what Go makes of a commit (https://go.dev/ref/mod#pseudo-versions):
-// versions of later sources are later ones.
+// ownVersion returns Reckon's version: a tag or a pseudo-version
+// (https://go.dev/ref/mod#pseudo-versions). Later commits have higher versions.
 func ownVersion() string {
 	if v := describedVersion(revision, revisionTime); v != "" {
 		return v
@@ -83,10 +82,10 @@ func ownVersion() string {
 	return unversioned
 }
 
-// describedRevision is a revision as git describe --long --always --dirty prints it.
+// describedRevision matches the output of git describe --long --always --dirty.
 var describedRevision = regexp.MustCompile(`^(?:(v.+)-(\d+)-g)?([0-9a-f]{7,})(-dirty)?$`)
 
-// describedVersion is the version that Go would stamp; empty without a revision.
+// describedVersion returns the version that Go would embed for revision, or "" if there is none.
 func describedVersion(revision, revisionTime string) string {
 	parts := describedRevision.FindStringSubmatch(revision)
 	seconds, err := strconv.ParseInt(revisionTime, 10, 64)
@@ -104,7 +103,7 @@ func describedVersion(revision, revisionTime string) string {
 	return version
 }
 
-// ownCommit is the commit that was built, whatever its version is called.
+// ownCommit returns the commit from which Reckon was built, or "" if it is unknown.
 func ownCommit() string {
 	if parts := describedRevision.FindStringSubmatch(revision); parts != nil {
 		return parts[3] + parts[4]

@@ -31,7 +31,7 @@ type watchFlags struct {
 	rbac                       rbacFlags
 }
 
-// rights are those that a watch takes.
+// permissions returns the RBAC permissions that the watch needs.
 func (f *watchFlags) rights() []trust.Right {
 	site := livewatch.Site{Namespace: f.namespace}
 	if !f.all {
@@ -88,7 +88,8 @@ need. With --all they include the controller's namespace, by default argo-rollou
 	return cmd
 }
 
-// rolloutName takes the forms that kubectl takes.
+// parseRolloutName returns the name in NAME or rollout/NAME. It accepts the resource names that
+// kubectl accepts.
 func rolloutName(arg string) (string, error) {
 	kind, name, typed := strings.Cut(arg, "/")
 	if !typed {
@@ -100,7 +101,8 @@ func rolloutName(arg string) (string, error) {
 	return name, nil
 }
 
-// release is the one that a flag names, "" where none does.
+// parseRolloutsVersion returns the Argo Rollouts version in the values of --version, or "" if there
+// is none.
 func release(versions []string) (string, error) {
 	out := ""
 	for _, v := range versions {
@@ -113,7 +115,8 @@ func release(versions []string) (string, error) {
 	return out, nil
 }
 
-// site opens a namespace of somebody's cluster, and finds which release of Argo Rollouts runs there.
+// openNamespace connects to a namespace of an existing cluster and determines the Argo Rollouts
+// version that runs there.
 func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier trust.Tier, versions []string) (livewatch.Site, string, error) {
 	version, err := release(versions)
 	if err != nil {
@@ -138,7 +141,7 @@ func (a *app) site(ctx context.Context, f yoursFlags, namespace string, tier tru
 	return site, "", exit.UsageError(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
 }
 
-// watchAll judges an upgrade of the controller.
+// watchAll records and judges an upgrade of the controller.
 func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 	access, err := a.openTrusted(ctx, f.yoursFlags, trust.Wish{Context: f.context, Namespace: f.namespace, Tier: trust.Watch})
 	if err != nil {
@@ -160,7 +163,7 @@ func (a *app) watched(site livewatch.Site, f watchFlags, cell, version string) l
 	}
 }
 
-// seen tells what came out of a watch.
+// printWatchResult prints the run that a watch recorded, or maps its error to an exit code.
 func (a *app) seen(out report.Run, dir engine.RunDir, err error, f watchFlags) error {
 	if errors.Is(err, infer.ErrNothing) {
 		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
@@ -189,7 +192,8 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	return a.seen(out, dir, err, f)
 }
 
-// told prints what came out of runs on somebody's cluster.
+// printObservedRuns prints watched or imported runs and returns an error with their worst exit
+// code.
 func (a *app) told(runs []report.Run, dirs []engine.RunDir, output string) error {
 	var codes []int
 	for _, r := range runs {

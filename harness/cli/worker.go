@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/job"
 )
 
-// newWorker is what the pods of `run --on` run. It ends well whatever the verdicts are: a
-// broken claim is a result, and nothing for Kubernetes to try again.
+// newWorker returns the hidden command that the pods of `run --on` execute. It exits with 0
+// whatever the verdicts are, because a broken claim is a result and Kubernetes should not retry it.
 func newWorker(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: job.Verb + " ORDER...", Hidden: true, Args: cobra.MinimumNArgs(1),
@@ -29,7 +29,7 @@ func newWorker(a *app) *cobra.Command {
 			if err != nil || index < 0 || index >= len(o.Shards) {
 				return exit.UsageError(fmt.Errorf("%s: expected 0 to %d", job.IndexVariable, len(o.Shards)-1))
 			}
-			a.quiet = true // a runtime may put a line of standard error into the middle of a long frame
+			a.quiet = true // a container runtime may interleave standard error with a long frame
 			return executor.RunShard(cmd.Context(), a.Out, o.Shards[index], o.Parallel, a.podEngine)
 		},
 	}

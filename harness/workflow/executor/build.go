@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// buildAndRun gets what a cell needs when it is run.
+// BuildAndRun returns a function that builds a cell's components and then runs the cell.
 func BuildAndRun(e *engine.Engine) suite.RunFunc {
 	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
 		parts, err := e.Build(ctx, c)
@@ -22,8 +22,8 @@ func BuildAndRun(e *engine.Engine) suite.RunFunc {
 	}
 }
 
-// buildAll builds what every cell needs before anything starts, so that a
-// version that cannot be had costs no cluster.
+// buildAll builds the components of all cells before any run starts, so that an unavailable version
+// is reported before a cluster is created.
 func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Parts) error {
 	if err := prepareAll(ctx, e, cells); err != nil {
 		return err
@@ -38,8 +38,8 @@ func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map
 	return nil
 }
 
-// prepareAll looks for the images of nodes, once each. An environment that fails
-// otherwise makes runs invalid, which their verdicts say.
+// prepareNodeImages prepares each distinct node image once. It returns only a missing image or an
+// interruption. Other failures make the runs invalid, and their verdicts report the cause.
 func prepareAll(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {
 	type image struct{ provider, kubernetes, want string }
 	seen := map[image]bool{}

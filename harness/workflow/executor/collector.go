@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// An intake files what pods hand out as runs of the campaign. Of a run that comes twice, as
-// its shard was begun again, the first result counts: nobody chooses among them.
+// A collector stores the recordings that a Job's pods send as runs of the campaign. A restarted
+// shard can send a run twice. The first result counts, so that results cannot be cherry-picked.
 type intake struct {
 	owner *Executor
 
@@ -68,7 +68,7 @@ func (in *intake) take(r *awaitedRun, f job.Frame) {
 	in.owner.progress.End(r.under, r.Repetition, r.Outcome, r.Err)
 }
 
-// results has one for each run that was awaited.
+// results returns one result for each expected run.
 func (in *intake) results() []suite.Result {
 	var out []suite.Result
 	for _, r := range in.awaited {

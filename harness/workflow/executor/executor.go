@@ -1,3 +1,5 @@
+// Package executor runs campaigns. It starts, resumes and merges them, runs their cells on this
+// machine or in a Kubernetes Job, and writes the campaign's HTML page.
 package executor
 
 import (
@@ -33,7 +35,8 @@ type Options struct {
 	Keep bool
 	// Parallel is the number of concurrent runs; 0 means the planned number.
 	Parallel int
-	// JUnit is the file for Ginkgo's JUnit report. Ginkgo shows Ginkgo's own output.
+	// JUnit is the file for Ginkgo's JUnit report. If Ginkgo is set, Ginkgo's own output is
+	// printed.
 	JUnit  string
 	Ginkgo bool
 	// LabelFilter, SemVerFilter and Shard select the cells of a new campaign.
@@ -95,7 +98,7 @@ func (w *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, [
 	return w.all(ctx, s)
 }
 
-// suite runs the cells of a plan, and tells of it.
+// newSuite returns a suite that runs the cells of p and reports their progress.
 func (w *Executor) suite(p *plan.Plan) *suite.Suite {
 	return &suite.Suite{
 		Plan: p,
@@ -119,7 +122,7 @@ func (w *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
 	return nil
 }
 
-// hold makes it the campaign of this command, with so much of it left.
+// setCampaign makes c the current campaign and starts tracking the runs in left.
 func (w *Executor) hold(c *campaign.Campaign, left []campaign.Left, parallel int) {
 	w.campaign, w.engine.Campaign = c, c.ID
 	if c.Pods != nil {
@@ -129,7 +132,7 @@ func (w *Executor) hold(c *campaign.Campaign, left []campaign.Left, parallel int
 	w.progress.Printf("campaign %s: %s", c.ID, w.progress.Summary())
 }
 
-// drillPath makes the path of a drill's file one that holds everywhere.
+// absDrillPath returns the absolute path of a drill file. Other drill names are returned unchanged.
 func drillPath(drill string) string {
 	if info, err := os.Stat(drill); err == nil && info.Mode().IsRegular() && drills.IsFile(drill) {
 		if path, err := filepath.Abs(drill); err == nil {
@@ -139,14 +142,14 @@ func drillPath(drill string) string {
 	return drill
 }
 
-// prepare builds what cells need, before the first of them runs.
+// prepare builds the components of the cells before the first one runs.
 func (w *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	w.engine.Expect(cells)
 	w.hooks.BeforeBuild(cells)
 	return buildAll(ctx, w.engine, cells, w.parts)
 }
 
-// close takes down what runs shared, and returns the exit codes of that.
+// close removes the clusters that runs shared. It returns exit.Cleanup if that fails.
 func (w *Executor) close(ctx context.Context) []int {
 	err := w.engine.Close(context.WithoutCancel(ctx))
 	w.progress.Pin("")
@@ -157,7 +160,7 @@ func (w *Executor) close(ctx context.Context) []int {
 	return []int{exit.Cleanup}
 }
 
-// carryOut runs the suite and reports the campaign, with what was done of it before.
+// runAndReport runs the suite and reports the whole campaign, including earlier runs.
 func (w *Executor) carryOut(ctx context.Context, s *suite.Suite, o suite.Options) error {
 	results, err := surviving(func() ([]suite.Result, error) { return s.Execute(ctx, o) })
 	codes := w.close(ctx)
@@ -173,7 +176,7 @@ func (w *Executor) carryOut(ctx context.Context, s *suite.Suite, o suite.Options
 		}
 		return exit.BuildError(ctx, err)
 	}
-	if ctx.Err() != nil && !w.flags.Keep { // also when every run had come to its end by then
+	if ctx.Err() != nil && !w.flags.Keep { // even if all runs had already finished
 		progress.PrintError(w.Err, "interrupted")
 		codes = append(codes, exit.Aborted)
 	}
@@ -182,7 +185,7 @@ func (w *Executor) carryOut(ctx context.Context, s *suite.Suite, o suite.Options
 	return err
 }
 
-// report tells of the campaign, and leaves a page of it.
+// report writes the campaign's page and prints the results.
 func (w *Executor) report(all []suite.Result, codes ...int) error {
 	page, err := w.page(all)
 	if err != nil {
@@ -191,7 +194,7 @@ func (w *Executor) report(all []suite.Result, codes ...int) error {
 	return w.hooks.PrintResults(all, page, codes...)
 }
 
-// page writes the page of all runs, and returns its path.
+// writePage writes the HTML page that lists all runs, and returns its path.
 func (w *Executor) page(all []suite.Result) (string, error) {
 	dir := w.campaign.Dir(w.flags.Results)
 	runs, dirs := JudgedRuns(all)
@@ -211,8 +214,7 @@ func (w *Executor) page(all []suite.Result) (string, error) {
 	return path, atomicfile.WriteFile(path, text.Bytes())
 }
 
-// whole are the results of the campaign in the order of its plan: those of this
-// command, and those that were there.
+// withEarlierRuns adds the runs of earlier commands to results and sorts them in plan order.
 func (w *Executor) whole(results []suite.Result) []suite.Result {
 	all := slices.Clone(results)
 	for _, r := range w.done {
@@ -231,7 +233,7 @@ func (w *Executor) whole(results []suite.Result) []suite.Result {
 	return all
 }
 
-// hint says how to go on where runs are left.
+// printResumeHint prints the command that resumes the campaign, if any runs remain.
 func (w *Executor) hint(results []suite.Result) {
 	if w.campaign == nil {
 		return
@@ -262,7 +264,7 @@ func (w *Executor) hint(results []suite.Result) {
 	fmt.Fprintf(w.Err, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left, w.campaign.Runs(), verb, w.campaign.ID, in)
 }
 
-// options are Ginkgo's, but for what chooses cells.
+// suiteOptions returns the Ginkgo options without the cell filters.
 func (w *Executor) options() suite.Options {
 	o := suite.Options{JUnit: w.flags.JUnit}
 	if w.flags.Ginkgo {
@@ -271,7 +273,8 @@ func (w *Executor) options() suite.Options {
 	return o
 }
 
-// anew runs a campaign of the cells that filters and shard leave.
+// Run starts a new campaign with the cells that the filters and the shard select, and prints its
+// results.
 func (w *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 	s, f, options := w.suite(m.Plan), w.flags, w.options()
 	options.LabelFilter, options.SemVerFilter = f.LabelFilter, f.SemVerFilter
@@ -299,8 +302,8 @@ func (w *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 	return w.carryOut(ctx, s, options)
 }
 
-// surviving runs what must clean up behind itself. Whoever read our progress may go away
-// meanwhile: that must not cost the clean-up, as a SIGPIPE that is not caught would.
+// ignoringSIGPIPE calls run with SIGPIPE caught. Otherwise a reader that closes the progress pipe
+// would kill the process before it cleans up.
 func surviving(run func() ([]suite.Result, error)) ([]suite.Result, error) {
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
@@ -308,7 +311,8 @@ func surviving(run func() ([]suite.Result, error)) ([]suite.Result, error) {
 	return run()
 }
 
-// judged are the results with a verdict, also where their reports could not be written.
+// JudgedRuns returns the runs that have a verdict, and their directories. It includes runs whose
+// report could not be written.
 func JudgedRuns(results []suite.Result) (runs []report.Run, dirs []engine.RunDir) {
 	for _, r := range results {
 		if r.Outcome != nil && r.Outcome.Run.Verdict.Outcome != "" {
@@ -318,8 +322,8 @@ func JudgedRuns(results []suite.Result) (runs []report.Run, dirs []engine.RunDir
 	return runs, dirs
 }
 
-// complain says why runs have no verdict, and what they left behind. Those that an
-// interrupt came before are counted only.
+// PrintRunErrors prints the error and the cleanup failure of each run. Runs that were interrupted
+// before they started are only counted.
 func PrintRunErrors(stderr io.Writer, results []suite.Result) {
 	unbegun := 0
 	for _, r := range results {
@@ -340,8 +344,8 @@ func PrintRunErrors(stderr io.Writer, results []suite.Result) {
 	}
 }
 
-// choose has a suite run the shard's cells of those that filters leave. What all shards
-// run together is noted in part.
+// selectShard returns a function that picks a shard's cells from the filtered cells. The function
+// records the shard and the cells of all shards in part.
 func choose(shard plan.Shard, part *campaign.Part) func([]plan.Cell) ([]plan.Cell, error) {
 	return func(cells []plan.Cell) ([]plan.Cell, error) {
 		dealt, err := plan.Deal(cells, shard.Of)
@@ -356,7 +360,8 @@ func choose(shard plan.Shard, part *campaign.Part) func([]plan.Cell) ([]plan.Cel
 	}
 }
 
-// all runs every cell of a suite, and says on standard error why a run has no verdict.
+// runSuite runs every cell of s and prints the errors of the runs. It returns the results and the
+// exit codes that no verdict implies.
 func (w *Executor) all(ctx context.Context, s *suite.Suite) ([]suite.Result, []int, error) {
 	out, err := surviving(func() ([]suite.Result, error) { return s.All(ctx) })
 	codes := w.close(ctx)
@@ -377,7 +382,8 @@ func (w *Executor) all(ctx context.Context, s *suite.Suite) ([]suite.Result, []i
 	return out, codes, nil
 }
 
-// whereReport says where the report is, or that there is none: a full disk.
+// ReportLine returns the line that gives the path of a run's report, or states that none could be
+// written, for example because the disk is full.
 func ReportLine(dir engine.RunDir) string {
 	if _, err := os.Stat(dir.File(engine.HTMLFile)); err != nil {
 		return fmt.Sprintf("report: none could be written in %s", dir)

@@ -15,7 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// admit opens the way to a cluster that is trusted for Jobs, and settles the namespace.
+// openJobCluster connects to a cluster that is trusted for Jobs, sets the default namespace in
+// pods, and checks the RBAC permissions.
 func (w *Executor) admit(ctx context.Context, pods *campaign.Pods) (*trust.Access, error) {
 	access, err := w.hooks.OpenCluster(ctx, trust.Wish{Context: pods.Context, Namespace: pods.Namespace, Tier: trust.Jobs})
 	if err != nil {
@@ -35,7 +36,7 @@ func (w *Executor) admit(ctx context.Context, pods *campaign.Pods) (*trust.Acces
 	return access, nil
 }
 
-// beginInPods begins a campaign of cells that pods run.
+// startInJob starts a new campaign whose cells run in a Job.
 func (w *Executor) beginInPods(ctx context.Context, m campaign.Manifest, cells []plan.Cell) error {
 	m.Pods = &w.flags.Pods
 	for _, c := range cells {
@@ -57,7 +58,7 @@ func (w *Executor) beginInPods(ctx context.Context, m campaign.Manifest, cells [
 	return w.inPods(ctx, access, w.campaign.All())
 }
 
-// resumeInPods fetches what the campaign's Job has, or makes one for what is left.
+// resumeInJob collects the results of the campaign's Job, or creates a Job for the remaining runs.
 func (w *Executor) resumeInPods(ctx context.Context, left []campaign.Left) error {
 	defer w.campaign.Release()
 	access, err := w.admit(ctx, w.campaign.Pods)
@@ -67,10 +68,11 @@ func (w *Executor) resumeInPods(ctx context.Context, left []campaign.Left) error
 	return w.inPods(ctx, access, left)
 }
 
-// inEachPod is how many runs a pod has at a time. What a drill says of that is about one machine.
+// runsPerPod returns the number of concurrent runs in each pod. It ignores the drill's own setting,
+// which is meant for a single machine.
 func (w *Executor) inEachPod() int { return cmp.Or(w.flags.Parallel, w.campaign.Overrides.Parallel, 1) }
 
-// inPods has a Job run what is left, and reports the campaign.
+// runInJob runs the remaining runs in a Job and reports the campaign.
 func (w *Executor) inPods(ctx context.Context, access *trust.Access, left []campaign.Left) error {
 	j, err := job.Of(&w.campaign.Manifest, access)
 	if err != nil {
@@ -102,8 +104,8 @@ func (w *Executor) inPods(ctx context.Context, access *trust.Access, left []camp
 	return err
 }
 
-// leave removes the Job where that can and is to be done, and returns the exit codes of how
-// following it ended.
+// cleanUpJob deletes the Job, unless --keep is set or the connection to it was lost. followed is
+// the error from following its logs. It returns the exit codes that apply.
 func (w *Executor) leave(ctx context.Context, j *job.Job, followed error) (codes []int) {
 	if ctx.Err() != nil {
 		progress.PrintError(w.Err, "interrupted")

@@ -27,7 +27,7 @@ func (w *Executor) Merge(ctx context.Context, pieces []campaign.Piece, lacks []s
 		progress.PrintError(w.Err, what)
 	}
 	lacking := w.lacking()
-	if len(lacks) == 0 { // else they are those of whole shards
+	if len(lacks) == 0 { // otherwise whole shards are missing, which was reported above
 		for _, r := range lacking[:min(len(lacking), 10)] {
 			progress.PrintError(w.Err, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
 		}
@@ -37,7 +37,7 @@ func (w *Executor) Merge(ctx context.Context, pieces []campaign.Piece, lacks []s
 	return err
 }
 
-// lacking are the runs of the campaign that are not done.
+// missingRuns returns a result with exit.ErrRunMissing for each run that is not done.
 func (w *Executor) lacking() []suite.Result {
 	var out []suite.Result
 	for _, l := range w.campaign.All() {

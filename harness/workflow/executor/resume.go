@@ -14,10 +14,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// longestReason is as much as a line says of why a run is run again.
+// maxReasonLength limits the printed reason for repeating a run, in characters.
 const longestReason = 200
 
-// resume runs what is left of a campaign, and reports all of it.
+// Resume runs the remaining runs of the named campaign and prints the results of all its runs.
 func (w *Executor) Resume(ctx context.Context, name string) error {
 	c, err := campaign.Resume(w.flags.Results, drillPath(name))
 	if err != nil {
@@ -42,7 +42,7 @@ func (w *Executor) Resume(ctx context.Context, name string) error {
 	return w.carryOut(ctx, w.rest(p, left), w.options())
 }
 
-// takeUp makes a campaign's plan again, and finds what of it is done and what is left.
+// replan recreates a campaign's plan and returns it with the remaining runs.
 func (w *Executor) takeUp(ctx context.Context, c *campaign.Campaign) (*plan.Plan, []campaign.Left, error) {
 	o := c.ResumeOverrides()
 	if w.flags.Parallel > 0 {
@@ -56,7 +56,8 @@ func (w *Executor) takeUp(ctx context.Context, c *campaign.Campaign) (*plan.Plan
 	return p, left, err
 }
 
-// differsUnlessEnded is the error of a plan that cannot be made again.
+// replanError wraps the failure to recreate a campaign's plan in a DiffersError, unless the command
+// was interrupted.
 func differsUnlessEnded(ctx context.Context, c *campaign.Campaign, err error) error {
 	if ctx.Err() != nil {
 		return err
@@ -64,7 +65,8 @@ func differsUnlessEnded(ctx context.Context, c *campaign.Campaign, err error) er
 	return &campaign.DiffersError{ID: c.ID, What: []string{err.Error()}}
 }
 
-// survey finds what of a campaign is done and what is left, if its plan is today's.
+// loadProgress checks that p matches the campaign's saved plan, loads the completed runs, and
+// returns the remaining ones.
 func (w *Executor) survey(ctx context.Context, c *campaign.Campaign, p *plan.Plan) ([]campaign.Left, error) {
 	if err := c.Check(p); err != nil {
 		return nil, err
@@ -83,14 +85,14 @@ func (w *Executor) survey(ctx context.Context, c *campaign.Campaign, p *plan.Pla
 	}
 	for _, l := range left {
 		if l.Again != "" {
-			why := strings.Join(strings.Fields(l.Again), " ") // logs may be quoted there
+			why := strings.Join(strings.Fields(l.Again), " ") // the reason may quote several log lines
 			w.progress.Printf("again: %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, longestReason))
 		}
 	}
 	return left, nil
 }
 
-// suiteOf is that of some runs.
+// suiteForRuns returns a suite that runs exactly the runs in left.
 func suiteOf(left []campaign.Left, parallel int, run suite.RunFunc) *suite.Suite {
 	few := &plan.Plan{Parallel: parallel}
 	cells, repetitions := map[string]plan.Cell{}, map[string][]int{}
@@ -106,14 +108,14 @@ func suiteOf(left []campaign.Left, parallel int, run suite.RunFunc) *suite.Suite
 	return &suite.Suite{
 		Plan: few, Repetitions: func(c plan.Cell) []int { return repetitions[c.Name] },
 		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.Outcome, error) {
-			return run(ctx, cells[c.Name], repetition) // as the plan has it, for plan.json
+			return run(ctx, cells[c.Name], repetition) // pass the original cell, which is written to plan.json
 		},
 	}
 }
 
-// rest is the suite of what is left of a plan.
+// remainingSuite returns the suite for the runs of p that are in left.
 func (w *Executor) rest(p *plan.Plan, left []campaign.Left) *suite.Suite {
-	for i, l := range left { // today's cells are the same, but for how long they are said to take
+	for i, l := range left { // use p's cells: only their estimated durations can differ
 		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
 	}
 	s := suiteOf(left, p.Parallel, w.suite(p).Run)
@@ -126,7 +128,8 @@ func (w *Executor) rest(p *plan.Plan, left []campaign.Left) *suite.Suite {
 	return s
 }
 
-// checkBinaries refuses to mix runs of different binaries.
+// checkBinaries refuses to resume if the remaining runs would use other binaries than the completed
+// ones.
 func (w *Executor) checkBinaries(cells []plan.Cell) error {
 	var next []campaign.Parts
 	for _, c := range cells {

@@ -16,7 +16,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// workOff runs a shard, and once more what was invalid.
+// RunShard runs one shard inside a Job's pod and writes the recordings to log as frames. It retries
+// each invalid run once. newEngine creates the engine for each attempt.
 func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel int, newEngine func(results string) (*engine.Engine, error)) error {
 	results, err := os.MkdirTemp("", "results")
 	if err != nil {
@@ -36,15 +37,15 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.Left, parallel
 	return frames.Write(job.Frame{Last: true})
 }
 
-// A shift is one go at the runs of a shard.
+// An attempt is one try at the runs of a shard.
 type shift struct {
 	*engine.Engine
 	frames *job.Writer
-	// last: invalid runs are handed out too.
+	// last is set for the final attempt, which also sends invalid runs.
 	last bool
 }
 
-// errAgain is of a run that the next shift tries.
+// errRetry marks a run that the next attempt repeats.
 var errAgain = errors.New("to be run again")
 
 func (s *shift) runAll(ctx context.Context, left []campaign.Left, parallel int) (again []campaign.Left, err error) {

@@ -1,3 +1,4 @@
+// Package exit defines Reckon's exit codes and maps errors and run results to them.
 package exit
 
 import (
@@ -14,19 +15,19 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// Exit codes. When several apply: 7 > 5 > 1 > 4 > 3.
+// Exit codes. When several apply, the order of precedence is 7, 5, 1, 4, 3.
 const (
-	Pass         = 0 // all pass; of compare, nothing differs
-	Fail         = 1 // a claim or a guard failed; of compare, something differs
-	Usage        = 2 // usage, drill file, or a component that cannot be built
-	Inconclusive = 3 // too little was seen to tell
+	Pass         = 0 // all runs passed; for compare, nothing differs
+	Fail         = 1 // a claim or a guard failed; for compare, something differs
+	Usage        = 2 // invalid flags or drill file, or a component cannot be built
+	Inconclusive = 3 // too little was observed to decide
 	Invalid      = 4 // the environment or the recorder failed
-	Aborted      = 5 // interrupted, or a guard aborted
-	Refused      = 6 // the cluster is not allowed, or the plan's hash differs
-	Cleanup      = 7 // something of ours is still there
+	Aborted      = 5 // interrupted, or aborted by a guard
+	Refused      = 6 // the cluster is not trusted, or the plan's hash differs
+	Cleanup      = 7 // a resource that Reckon created could not be removed
 )
 
-// exitError ends a command with a code. A nil err was reported already.
+// Error ends a command with an exit code. Err is nil if the problem was already printed.
 type Error struct {
 	Code int
 	Err  error
@@ -41,9 +42,11 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
+// ErrInterrupted is the error of a command that a signal interrupted.
 var ErrInterrupted = &Error{Code: Aborted, Err: errors.New("interrupted")}
 
-// unlessInterrupted keeps a file or a recording from being blamed when its reading was interrupted.
+// OrInterrupted returns ErrInterrupted if e was caused by cancelling ctx, and e otherwise. This
+// keeps an interrupted read from being reported as an invalid file or recording.
 func (e *Error) OrInterrupted(ctx context.Context) *Error {
 	if ctx.Err() != nil && errors.Is(e, context.Canceled) && (e.Code == Usage || e.Code == Invalid) {
 		return ErrInterrupted
@@ -51,6 +54,7 @@ func (e *Error) OrInterrupted(ctx context.Context) *Error {
 	return e
 }
 
+// UsageError wraps err with the exit code Usage. It returns nil if err is nil.
 func UsageError(err error) error {
 	if err == nil {
 		return nil
@@ -58,10 +62,10 @@ func UsageError(err error) error {
 	return &Error{Code: Usage, Err: err}
 }
 
-// precedence, most important first.
+// precedence lists the exit codes from most to least important.
 var precedence = []int{Cleanup, Aborted, Fail, Invalid, Inconclusive}
 
-// worst is the code that wins when several apply.
+// Worst returns the most important of the codes, or Pass if there are none.
 func Worst(codes []int) int {
 	have := map[int]bool{}
 	for _, c := range codes {
@@ -75,6 +79,7 @@ func Worst(codes []int) int {
 	return Pass
 }
 
+// ForOutcome returns the exit code for a run's outcome.
 func ForOutcome(o judge.Outcome) int {
 	switch o {
 	case judge.Pass:
@@ -87,7 +92,7 @@ func ForOutcome(o judge.Outcome) int {
 	return Invalid
 }
 
-// codesOf are all codes that apply to a run.
+// ForResult returns all exit codes that apply to a run.
 func ForResult(r suite.Result) []int {
 	var out []int
 	if r.Outcome != nil && r.Outcome.Cleanup != nil {
@@ -110,7 +115,7 @@ func ForResult(r suite.Result) []int {
 	return out
 }
 
-// codesOfFailure are all codes that apply where the environment failed.
+// ForFailure returns all exit codes that apply to a failure of the environment.
 func ForFailure(ctx context.Context, err error) []int {
 	out := []int{Invalid}
 	if ctx.Err() != nil {
@@ -122,8 +127,9 @@ func ForFailure(ctx context.Context, err error) []int {
 	return out
 }
 
-// atOnce runs what only reads and computes, and does not wait for it when the command is
-// interrupted: a pipe that nobody writes to, or a fleet of thousands, would keep us.
+// Interruptible calls do and returns ErrInterrupted as soon as ctx is cancelled, without waiting
+// for do. Use it for work that only reads and computes but may block, such as reading an idle pipe
+// or thousands of manifests.
 func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	value, err := interrupt.Call(ctx, do)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
@@ -132,6 +138,8 @@ func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) 
 	return value, err
 }
 
+// BuildError assigns an exit code to an error from building components: Aborted after an
+// interruption, otherwise the error's own code or Usage.
 func BuildError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return &Error{Code: Aborted, Err: fmt.Errorf("interrupted while building: %w", err)}
@@ -142,10 +150,11 @@ func BuildError(ctx context.Context, err error) error {
 	return UsageError(err)
 }
 
-// errLacking is of a run that no piece of a campaign has.
+// ErrRunMissing is the error of a run that no shard of a campaign delivered.
 var ErrRunMissing = errors.New("no piece has it")
 
-// refusal is the end of a command that does not resume a campaign.
+// ResumeError assigns an exit code to an error from resuming a campaign: Refused if another process
+// holds the campaign or its plan has changed, otherwise the error's own code or Usage.
 func ResumeError(err error) error {
 	if told, ok := errors.AsType[*Error](err); ok {
 		return told
@@ -158,9 +167,9 @@ func ResumeError(err error) error {
 	return UsageError(err)
 }
 
-// barred gives an error on the way to a cluster of somebody's its exit code: what is not
-// trusted is refused, and a kubeconfig that cannot be read or a server that does not answer
-// is for the user to mend.
+// AccessError assigns an exit code to an error from connecting to an existing cluster: Refused if
+// the cluster is not trusted, otherwise Usage, as for an unreadable kubeconfig or an unreachable
+// server.
 func AccessError(err error) error {
 	if _, ok := errors.AsType[*trust.Refusal](err); ok {
 		return &Error{Code: Refused, Err: err}

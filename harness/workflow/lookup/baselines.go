@@ -19,7 +19,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// baselines returns the recordings of a version's cells, from any drill.
+// Baselines judges and returns the recordings in dir that match the cells of p on one version of a
+// component. They may come from any drill. flag is the option to name in an error.
 func Baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.Run, error) {
 	return exit.Interruptible(ctx, func() ([]report.Run, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
@@ -46,9 +47,9 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	return judgeAll(ctx, of)
 }
 
-// matchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
-// runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else
-// the newest one recorded.
+// MatchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
+// runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else the
+// newest one recorded.
 func MatchRuns(runs []compare.Run, cells []plan.Cell) []int {
 	var out []int
 	for _, c := range cells {
@@ -69,7 +70,7 @@ func MatchRuns(runs []compare.Run, cells []plan.Cell) []int {
 	return slices.Compact(out)
 }
 
-// kubernetesOf returns the Kubernetes version that a run was recorded on.
+// KubernetesVersion returns the Kubernetes version that a run was recorded on.
 func KubernetesVersion(h recording.Header) string {
 	for _, c := range h.Components {
 		if c.Name == scenario.Kubernetes {
@@ -79,8 +80,8 @@ func KubernetesVersion(h recording.Header) string {
 	return ""
 }
 
-// isOf reports whether r recorded what c would run. If c uses the default Kubernetes version, any
-// version matches, because recordings outlive a change of the default.
+// MatchesCell reports whether r recorded what c would run. If c uses the default Kubernetes
+// version, any version matches, because recordings outlive a change of the default.
 func MatchesCell(r compare.Run, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false
@@ -96,7 +97,7 @@ func MatchesCell(r compare.Run, c plan.Cell) bool {
 	return true
 }
 
-// recordedReleases are those of a component that there are recordings of.
+// RecordedReleases returns the releases of a component that have recordings in dir, oldest first.
 func RecordedReleases(ctx context.Context, dir, component string) ([]string, error) {
 	_, headers, err := source{path: dir}.find(ctx)
 	if err != nil {

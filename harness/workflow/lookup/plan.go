@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
+// Plan finds the drill file, shipped drill or scenario that arg names, and plans it.
 func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
 	return exit.Interruptible(ctx, func() (*plan.Plan, error) {
 		d, err := drills.Find(arg)
@@ -22,8 +23,8 @@ func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error)
 	})
 }
 
-// orScenario says of a drill that cannot run so that the scenario of its name can:
-// mostly it was that which was meant.
+// suggestScenario extends a drill's planning error if the scenario of the same name accepts the
+// overrides. Usually the user meant the scenario.
 func orScenario(arg string, o plan.Overrides, err error) error {
 	if err == nil || !slices.Contains(drills.Shipped(), arg) || !slices.Contains(scenarios.Names(), arg) {
 		return err

@@ -1,3 +1,5 @@
+// Package lookup resolves the names that users give on the command line to recordings, baselines
+// and plans. Its errors carry exit codes.
 package lookup
 
 import (
@@ -24,19 +26,19 @@ import (
 	"reckon.dev/reckon/results"
 )
 
-// source names recordings: a run directory, a directory of such (results, baselines, a
-// folder of those), or a campaign, of which some are chosen: PATH[@KEY=VALUE[,KEY=VALUE...]].
+// A source selects recordings with PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH is a run directory, a
+// campaign, or a directory that contains runs, such as results or baselines.
 type source struct {
 	path  string
 	picks []choice
-	// results is where campaigns are that are given by name, defaultResults if empty.
+	// results is the directory in which campaign names are looked up. Empty means DefaultResults.
 	results string
 }
 
-// choice is one KEY=VALUE of a source.
+// A selector is one KEY=VALUE filter of a source.
 type choice struct{ key, value string }
 
-// chosenBy are the keys of a source beside the names of components.
+// selectorKeys are the valid selector keys, in addition to component names.
 var chosenBy = []string{"drill", "scenario", "repetition"}
 
 // Load judges the recordings that arg names: PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH may also be
@@ -76,7 +78,7 @@ func parseSource(arg string) (source, error) {
 	return out, nil
 }
 
-// takes says whether a recording is among those that are meant.
+// matches reports whether a recording satisfies all selectors.
 func (s source) takes(h recording.Header) bool {
 	return !slices.ContainsFunc(s.picks, func(c choice) bool { return !c.takes(h) })
 }
@@ -93,8 +95,8 @@ func (c choice) takes(h recording.Header) bool {
 	return slices.ContainsFunc(h.Components, func(comp recording.Component) bool { return comp.Name == c.key && comp.Version == c.value })
 }
 
-// dirs are the run directories of a campaign, or below the path: itself, those in it, or
-// those in its folder runs.
+// dirs returns the run directories of the source, ignoring its selectors. They are those of a
+// campaign, the path itself, or those in the path, in its runs directory or in its subdirectories.
 func (s source) dirs() ([]engine.RunDir, error) {
 	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.Baselines {
 		return Embedded(), nil
@@ -118,7 +120,7 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		}
 	}
 	var out []engine.RunDir
-	for _, folder := range foldersIn(s.path) { // as baselines are: one for each drill
+	for _, folder := range foldersIn(s.path) { // baselines have one subdirectory for each drill
 		out = append(out, runsIn(folder)...)
 	}
 	if len(out) == 0 {
@@ -130,7 +132,7 @@ func (s source) dirs() ([]engine.RunDir, error) {
 // RunDirs returns all run directories at path, which names a directory or a campaign.
 func RunDirs(path string) ([]engine.RunDir, error) { return source{path: path}.dirs() }
 
-// runsIn are the directories in a directory that have a recording.
+// runsIn returns the subdirectories of dir that contain a recording.
 func runsIn(dir string) []engine.RunDir {
 	var out []engine.RunDir
 	for _, folder := range foldersIn(dir) {
@@ -142,8 +144,8 @@ func runsIn(dir string) []engine.RunDir {
 	return out
 }
 
-// foldersIn are the directories in a directory, none where it cannot be read. The latest
-// run is a link to one of them.
+// subdirs returns the subdirectories of dir, or none if it cannot be read. It skips symbolic links,
+// because the link to the latest run would be a duplicate.
 func foldersIn(dir string) []string {
 	entries, _ := os.ReadDir(dir)
 	var out []string
@@ -163,7 +165,8 @@ func recordingsOf(m *campaign.Manifest, results string) ([]engine.RunDir, error)
 	return out, err
 }
 
-// carried are the recordings in the program, which stand for those of a checkout.
+// Embedded returns the recordings that are compiled into the binary. They replace results/baselines
+// outside a checkout.
 func Embedded() []engine.RunDir {
 	var out []engine.RunDir
 	for _, dir := range results.Runs() {
@@ -172,7 +175,7 @@ func Embedded() []engine.RunDir {
 	return out
 }
 
-// load judges the recordings that a source names.
+// load judges the recordings that the source selects.
 func (s source) load(ctx context.Context) ([]report.Run, error) {
 	dirs, _, err := s.find(ctx)
 	if err != nil {
@@ -181,7 +184,7 @@ func (s source) load(ctx context.Context) ([]report.Run, error) {
 	return judgeAll(ctx, dirs)
 }
 
-// judgeAll judges recordings by today's models.
+// judgeAll judges the recordings with the current models.
 func judgeAll(ctx context.Context, dirs []engine.RunDir) ([]report.Run, error) {
 	out := make([]report.Run, len(dirs))
 	return out, eachOf(ctx, len(dirs), func(i int) (err error) {
@@ -190,8 +193,8 @@ func judgeAll(ctx context.Context, dirs []engine.RunDir) ([]report.Run, error) {
 	})
 }
 
-// find are the recordings that a source names, and what they say of themselves. The error
-// says what there is where none is as it was wanted.
+// find returns the matching run directories and their headers. If none matches, the error lists the
+// available values.
 func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, error) {
 	all, err := s.dirs()
 	if err != nil {
@@ -218,8 +221,8 @@ func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, 
 	return dirs, headers, nil
 }
 
-// eachOf reads n recordings, as many at a time as there are processors. What cannot be
-// read is refused.
+// readParallel calls read for 0 to n-1, on up to GOMAXPROCS goroutines. An error gets the exit code
+// Invalid.
 func eachOf(ctx context.Context, n int, read func(i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -237,7 +240,8 @@ func eachOf(ctx context.Context, n int, read func(i int) error) error {
 	return nil
 }
 
-// misses names the first choice that no recording fits, with what there is instead.
+// describeMismatch names the first selector that no recording matches, and the available values. If
+// each selector matches some recording, it lists them all.
 func (s source) misses(hs []recording.Header) string {
 	for _, c := range s.picks {
 		if slices.ContainsFunc(hs, c.takes) {
@@ -257,7 +261,7 @@ func (s source) misses(hs []recording.Header) string {
 	return strings.Join(all, " and ")
 }
 
-// of is what a recording has for the key.
+// valuesIn returns a recording's values for the selector's key.
 func (c choice) of(h recording.Header) []string {
 	switch c.key {
 	case "drill":
@@ -275,7 +279,7 @@ func (c choice) of(h recording.Header) []string {
 	return nil
 }
 
-// comparables makes runs ready to be compared.
+// ComparableRuns converts judged runs to the form that package compare takes.
 func Comparables(runs []report.Run) ([]compare.Run, error) {
 	out := make([]compare.Run, len(runs))
 	for i, r := range runs {
@@ -287,7 +291,7 @@ func Comparables(runs []report.Run) ([]compare.Run, error) {
 	return out, nil
 }
 
-// compareRuns compares judged runs.
+// Compare compares two sets of judged runs. The names label the sides in the result.
 func Compare(nameA string, a []report.Run, nameB string, b []report.Run) (compare.Comparison, error) {
 	before, err := Comparables(a)
 	if err != nil {
@@ -301,4 +305,5 @@ func Compare(nameA string, a []report.Run, nameB string, b []report.Run) (compar
 	return c, exit.UsageError(err)
 }
 
+// DefaultResults is the default directory for runs and campaigns.
 const DefaultResults = "results"

@@ -1,3 +1,5 @@
+// Package progress prints the progress of builds and campaigns, and error messages, to a terminal
+// or a log.
 package progress
 
 import (
@@ -16,8 +18,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-// complaint is a message on standard error. It may quote files, whose control characters
-// must not reach a terminal; logs are quoted by lines.
+// PrintError prints a message with the prefix "reckon: ". It escapes control characters, because
+// the text may quote files. It keeps newlines, because the text may quote logs.
 func PrintError(w io.Writer, text string) { fmt.Fprintln(w, "reckon: "+escapeLines(text)) }
 
 // escapeLines applies report.Visible to each line of text.
@@ -29,8 +31,8 @@ func escapeLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// status prints progress: plain lines, one for each change, so that a CI log
-// reads well; on a terminal a build's counter is one line that is rewritten.
+// A Printer prints progress as one line for each change, which suits a CI log. On a terminal it
+// updates a build's counter in place.
 type Printer struct {
 	out      io.Writer
 	terminal bool
@@ -39,9 +41,9 @@ type Printer struct {
 	start    time.Time
 
 	mu      sync.Mutex
-	pending bool // a line without its newline is on the terminal
+	pending bool // the terminal's last line has no newline yet
 	last    map[string]buildMark
-	// bottom stays the last line of a terminal, if it is set.
+	// bottom, if set, is kept as the last line of a terminal.
 	bottom string
 }
 
@@ -50,7 +52,7 @@ type buildMark struct {
 	at    time.Time
 }
 
-// every is how often a build reports in a log.
+// buildLogInterval is how often a build's progress is printed to a log.
 const every = 10 * time.Second
 
 // NewPrinter returns a Printer that writes to out, or prints nothing if quiet is set.
@@ -60,6 +62,7 @@ func NewPrinter(out io.Writer, clock clock.PassiveClock, quiet bool) *Printer {
 	return &Printer{out: out, terminal: terminal, quiet: quiet, clock: clock, start: clock.Now(), last: map[string]buildMark{}}
 }
 
+// Printf prints one line, prefixed with the elapsed time.
 func (s *Printer) Printf(format string, args ...any) {
 	if s.quiet {
 		return
@@ -77,8 +80,8 @@ func (s *Printer) endPending() {
 	}
 }
 
-// pin keeps a text as the last line of a terminal; an empty one takes it away. Logs
-// have no last line.
+// Pin keeps text as the last line of a terminal. An empty text removes the line. Pin does nothing
+// for a log.
 func (s *Printer) Pin(text string) {
 	if s.quiet || !s.terminal {
 		return
@@ -98,7 +101,7 @@ func (s *Printer) showBottom() {
 	s.pending = true
 }
 
-// width of the terminal, 80 where it does not say.
+// width returns the terminal's width, or 80 if it is unknown.
 func (s *Printer) width() int {
 	if f, ok := s.out.(*os.File); ok {
 		if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
@@ -108,7 +111,8 @@ func (s *Printer) width() int {
 	return 80
 }
 
-// cut keeps a text on one line, which the terminal would not take away as a whole else.
+// Truncate shortens text to fewer than width characters. A pinned line must not wrap, because only
+// its last row could be erased.
 func Truncate(text string, width int) string {
 	runes := []rune(text)
 	if len(runes) < width {
@@ -117,6 +121,7 @@ func Truncate(text string, width int) string {
 	return string(runes[:max(0, width-2)]) + "…"
 }
 
+// RunStep prints a step of a run.
 func (s *Printer) RunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
 
 // Update prints the progress of a build. Cache hits, which take milliseconds,

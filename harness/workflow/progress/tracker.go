@@ -14,23 +14,23 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// progress tells how far a campaign is and when it will be done: in a log by a line for
-// each run that came to its end, on a terminal by one line that stays.
+// A Tracker reports a campaign's progress and estimated end. It prints a line for each finished run
+// to a log, and keeps one status line up to date on a terminal.
 type Tracker struct {
 	*Printer
 	verbose  bool
 	parallel int
-	// all is how many runs the campaign has.
+	// all is the total number of runs in the campaign.
 	all int
 
 	mu        sync.Mutex
 	durations *campaign.Durations
 	done      int
-	waiting   []plan.Cell // one for each run that has not begun
+	waiting   []plan.Cell // one entry for each run that has not started
 	under     []*ActiveRun
 }
 
-// underWay is a run that has begun.
+// An ActiveRun is a run that has started and not yet ended.
 type ActiveRun struct {
 	cell  plan.Cell
 	since time.Time
@@ -39,7 +39,8 @@ type ActiveRun struct {
 // NewTracker returns a Tracker that prints to p. With verbose it prints the steps of every run.
 func NewTracker(p *Printer, verbose bool) *Tracker { return &Tracker{Printer: p, verbose: verbose} }
 
-// begin says what is to be run: left of all.
+// Begin starts tracking a campaign of all runs, of which those in left remain. The durations of
+// earlier runs are used for the estimate.
 func (p *Tracker) Begin(all int, left []campaign.Left, parallel int, earlier *campaign.Durations) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,14 +50,14 @@ func (p *Tracker) Begin(all int, left []campaign.Left, parallel int, earlier *ca
 	}
 }
 
-// outlook says how much is done and how long the rest takes.
+// Summary returns the number of finished runs and the estimated remaining time.
 func (p *Tracker) Summary() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return fmt.Sprintf("%d of %d runs are done%s", p.done, p.all, p.eta(", "))
 }
 
-// start notes that a run of the cell begins.
+// Start records that a run of the cell has started.
 func (p *Tracker) Start(c plan.Cell) *ActiveRun {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,7 +73,7 @@ func (p *Tracker) Start(c plan.Cell) *ActiveRun {
 	return u
 }
 
-// end notes that it came to its end, with or without a verdict.
+// End records that a run has ended, with or without a verdict.
 func (p *Tracker) End(u *ActiveRun, repetition int, out *engine.Outcome, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -98,8 +99,8 @@ const interrupted = "INTERRUPTED"
 
 func passed(out *engine.Outcome) bool { return out != nil && out.Run.Verdict.Outcome == judge.Pass }
 
-// note counts a run that came to its end and returns the word for it. One that was
-// interrupted has not.
+// countRun counts a finished run and returns the label for its outcome. An interrupted run is not
+// counted.
 func (p *Tracker) note(c plan.Cell, took time.Duration, out *engine.Outcome, err error) string {
 	if _, aborted := errors.AsType[*engine.AbortError](err); aborted {
 		return interrupted
@@ -114,10 +115,10 @@ func (p *Tracker) note(c plan.Cell, took time.Duration, out *engine.Outcome, err
 	return report.AnswersOf(out.Run.Verdict).String()
 }
 
-// detailed: few runs have their steps told on a terminal too.
+// showsSteps reports whether a terminal shows every step too, as it does for small campaigns.
 func (p *Tracker) detailed() bool { return p.all <= report.Few || p.verbose }
 
-// step tells a step of a run.
+// Step reports a step of a run.
 func (p *Tracker) Step(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,14 +129,14 @@ func (p *Tracker) Step(e engine.Progress) {
 	p.show(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
 }
 
-// show renews the last line of a terminal.
+// updateStatusLine redraws the last line of a terminal.
 func (p *Tracker) show(detail string) {
 	if p.all > 1 {
 		p.Pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.under), p.eta("; "), detail))
 	}
 }
 
-// eta says what is left and when it will be done, nothing at the end.
+// eta returns lead followed by the remaining time and the estimated end, or "" if no runs remain.
 func (p *Tracker) eta(lead string) string {
 	now := p.clock.Now()
 	var left []campaign.Remaining
@@ -152,7 +153,7 @@ func (p *Tracker) eta(lead string) string {
 	return lead + spanWords(span) + " left, done about " + now.Add(span.Median).Format("15:04")
 }
 
-// spanWords are "3m10s to 4m50s", or "about 4m" where both ends read the same.
+// formatSpan returns a range such as "3m10s to 4m50s", or "about 4m" if both ends round equally.
 func spanWords(s campaign.Span) string {
 	low, high := RoundDuration(s.Low), RoundDuration(s.High)
 	if low == high {
@@ -161,8 +162,8 @@ func spanWords(s campaign.Span) string {
 	return low + " to " + high
 }
 
-// roughly is a duration without digits that nobody believes: to seconds below a
-// minute, to ten seconds below ten minutes, to minutes above.
+// FormatDuration formats an estimate without false precision. It rounds to seconds below a minute,
+// to ten seconds below ten minutes, and to minutes above that.
 func RoundDuration(d time.Duration) string {
 	grain := time.Minute
 	switch {

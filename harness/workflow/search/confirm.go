@@ -16,12 +16,12 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// played is what a real controller made of a script.
+// A Confirmation is the result of running a script on a real controller.
 type Confirmation struct {
 	Version string `json:"version"`
-	// Outcome is that of the run: pass where the controller did as the model says.
+	// Outcome is the run's outcome. Pass means that the controller behaved as predicted.
 	Outcome judge.Outcome `json:"outcome"`
-	// Against are the claims of the model that the controller broke.
+	// BrokenClaims are the predictions that the controller did not meet.
 	Against []string `json:"against,omitempty"`
 	Why     []string `json:"why,omitempty"`
 	Report  string   `json:"report,omitempty"`
@@ -42,9 +42,9 @@ func (p Confirmation) String() string {
 	return text
 }
 
-// confirm plays what was found on real controllers. The codes are those of runs that tell
-// nothing: a script that goes as predicted is confirmed, and one that does not is a finding
-// against the model.
+// Confirm runs each fault's script on real controllers and adds the results to out. It returns exit
+// codes only for runs that decide nothing: a passing run confirms the fault, and a failing run
+// shows an error in the model.
 func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
 	p, err := s.Plan(out.Faults)
 	if err != nil {
@@ -65,12 +65,12 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 	return codes, nil
 }
 
-// runs is a plan with a cell for each script and version.
+// Plan returns a plan with one cell for each fault and version, ordered by fault.
 func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
 	around := s.cell.ExpectedSec - of.Expected(s.params).Seconds()
 	for i, w := range all {
-		script, _ := json.Marshal(w.Script) // strings
+		script, _ := json.Marshal(w.Script) // marshaling strings cannot fail
 		params, err := scenario.With(s.params, "script", script)
 		if err != nil {
 			return nil, err

@@ -18,7 +18,8 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 )
 
-// checkFile refuses a drill file that cannot be written, or not be played.
+// CheckDrillFile returns an error if DrillFile cannot be written, would overwrite a file that no
+// search wrote, or would have to refer to standard input.
 func (f *Options) CheckDrillFile() error {
 	if f.DrillFile == "" {
 		return nil
@@ -41,10 +42,11 @@ func (f *Options) CheckDrillFile() error {
 	return fmt.Errorf("--drill %s is there, and no search wrote it: name another file", f.DrillFile)
 }
 
-// foundSummary tells the drill files that a search may replace.
+// drillSummary marks the drill files that a search wrote and may overwrite.
 const foundSummary = "what reckon search found"
 
-// write writes the drill file that is asked for. Where nothing was found, that of an earlier search goes.
+// WriteDrill saves the faults' scripts to DrillFile, if it is set. Without faults it removes the
+// file of an earlier search.
 func (s *Search) WriteDrill(all []Fault) error {
 	if s.DrillFile == "" {
 		return nil
@@ -62,7 +64,8 @@ func (s *Search) WriteDrill(all []Fault) error {
 	return atomicfile.WriteFile(s.DrillFile, text)
 }
 
-// drill is a drill file that plays scripts, as it stands in a directory.
+// marshalDrill returns the YAML of a drill that runs the faults' scripts. Its paths are relative to
+// dir.
 func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
 	type spec struct {
 		Scenarios []drills.Scenario `json:"scenarios"`
@@ -94,10 +97,10 @@ func (s *Search) drill(all []Fault, dir string) ([]byte, error) {
 	return yaml.JSONToYAML(raw)
 }
 
-// labelOf tells cells apart.
+// cellLabel returns a unique label for the cell of fault i.
 func labelOf(i int, w Fault) string { return fmt.Sprintf("%d %s", i+1, strings.Join(w.What, " ")) }
 
-// parameters are those that a drill in a directory gives, with a script.
+// drillParams returns the scenario parameters for one script of a drill file in dir.
 func (s *Search) parameters(script []string, dir string) (map[string]any, error) {
 	raw, err := json.Marshal(s.params)
 	if err != nil {
@@ -121,7 +124,7 @@ func (s *Search) parameters(script []string, dir string) (map[string]any, error)
 	return out, nil
 }
 
-// from is a file as it is named from a directory.
+// relativeTo returns the path of file relative to dir. An absolute path is returned unchanged.
 func from(dir, file string) (string, error) {
 	if filepath.IsAbs(file) {
 		return file, nil

@@ -23,7 +23,7 @@ func (s *Search) Print(page *report.Page, out Result) error {
 	return page.Err()
 }
 
-// about says what was looked at.
+// heading names the workload, parameters and versions that were searched.
 func (s *Search) about() string {
 	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.Set...), ", ")
 	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
@@ -54,7 +54,7 @@ func counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// lines says which releases have it.
+// describeReleases lists the releases that have the fault.
 func (w Fault) lines() string {
 	if w.Not == "" {
 		first, _, _ := strings.Cut(w.On[0], "-")
@@ -67,7 +67,7 @@ func (w Fault) lines() string {
 	return out
 }
 
-// command plays a script on the real controller.
+// reproduceCommand returns the command that runs a script on the real controller.
 func (s *Search) command(script []string) string {
 	words := []string{"reckon run scenario:" + s.scenario.Name()}
 	if s.manifest() != "" {
@@ -80,7 +80,7 @@ func (s *Search) command(script []string) string {
 	return strings.Join(append(words, "--version", ShellQuote(s.component+"="+s.latest())), " ")
 }
 
-// quoted is a word as a shell takes it.
+// ShellQuote quotes word for a POSIX shell if it contains special characters.
 func ShellQuote(word string) string {
 	if !strings.ContainsAny(word, " \t\n\"'\\$`&|;<>()[]{}*?!#~") {
 		return word
@@ -88,7 +88,7 @@ func ShellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// ending says how far the search went, and what it did not find.
+// summary describes how deep the search went and which problems it did not find.
 func (f Result) ending() string {
 	var out []string
 	if f.More > 0 {

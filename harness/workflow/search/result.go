@@ -11,51 +11,53 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
-// found is what a search tells, as JSON.
+// Result is the outcome of a search.
 type Result struct {
 	Versions []string `json:"versions"`
-	// Unread are those of them that the model has not read: it answers for the nearest.
+	// Unmodeled are the versions that the model does not cover. It uses the nearest release
+	// instead.
 	Unread []string `json:"unread,omitempty"`
-	// Notes are what was assumed of the manifest.
+	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
-	// Moves is how many moves the scripts had that were all looked at, States where they led.
-	// Complete: longer scripts lead nowhere else.
+	// Moves is the length up to which all scripts were simulated, and States is the number of
+	// states that they reached. Complete is set if longer scripts reach no further states.
 	Moves       int  `json:"moves"`
 	States      int  `json:"states"`
 	Complete    bool `json:"complete"`
 	Interrupted bool `json:"interrupted,omitempty"`
-	// Crowded: it ended before the moves that were asked for, as more would take too much memory.
+	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
 	Crowded bool    `json:"crowded,omitempty"`
 	Faults  []Fault `json:"faults"`
-	// More is how many others were found, of as many moves or more.
+	// Omitted is the number of further faults. None has fewer moves than those in Faults.
 	More int `json:"more"`
-	// None are the things that go wrong after no script.
+	// NotFound lists the problems that no script caused.
 	None     []string `json:"none"`
 	ExitCode int      `json:"exitCode"`
 }
 
-// wrong is one script after which something goes wrong.
+// A Fault is a script that causes one or more problems.
 type Fault struct {
 	What   []string `json:"what"`
 	Says   []string `json:"says"`
 	Basis  []string `json:"basis"`
 	Script []string `json:"script"`
-	// On are the lines of releases that have it. Not is the nearest without it, Because the
-	// places that make the difference.
+	// Affected lists the release ranges that have the fault. Unaffected is the nearest range
+	// without it, and Because lists the upstream source lines that explain the difference.
 	On      []string `json:"on"`
 	Not     string   `json:"not,omitempty"`
 	Because []string `json:"because,omitempty"`
-	// Safe are values of single parameters with which it does not go wrong.
+	// Workarounds are settings, as NAME=VALUE, each of which avoids the fault on its own.
 	Safe []string `json:"safe,omitempty"`
-	// Played is what the real controller did, a run for each version.
+	// Confirmations are the results on the real controller, one for each version.
 	Played []Confirmation `json:"played,omitempty"`
 
-	// moves leaves out what only waits; with says whether the same goes wrong with other parameters.
+	// moves counts the script's moves, excluding waits. occursWith reports whether the fault also
+	// occurs with other parameters.
 	moves int
 	with  func(params any) bool
 }
 
-// find searches, and tells the first of what it finds.
+// Run searches the model and returns up to MaxFaults faults, shortest first.
 func (s *Search) Run(ctx context.Context) Result {
 	out := s.quarry.find(ctx, s)
 	out.Versions, out.None = s.versions, slices.Sorted(maps.Keys(s.limits))
@@ -83,8 +85,8 @@ func (s *Search) Run(ctx context.Context) Result {
 	return out
 }
 
-// safe finds parameters on which a fault hangs: one value of each, as somebody might set it.
-// With other replicas, steps or partition it is another subject, and the script may not fit it.
+// findWorkarounds returns, for each parameter, one plausible value that avoids the fault. It skips
+// replicas, steps and partition, because the script may not fit a workload with other values.
 func (s *Search) safe(w Fault) []string {
 	var out []string
 	said := ""
@@ -98,7 +100,7 @@ func (s *Search) safe(w Fault) []string {
 	return out
 }
 
-// add appends texts that are not there yet.
+// appendUnique appends the strings that all does not contain yet.
 func add(all []string, more ...string) []string {
 	for _, text := range more {
 		if !slices.Contains(all, text) {

@@ -1,3 +1,6 @@
+// Package search finds the shortest scripts that cause a problem for a Rollout, Deployment or
+// StatefulSet in the controller's model. It can confirm them on the real controller and save them
+// as a drill.
 package search
 
 import (
@@ -37,7 +40,7 @@ func RolloutGuards() []string { return rolloutQuarry().names() }
 // WorkloadGuards returns the names that Options.Guards accepts for a Deployment or a StatefulSet.
 func WorkloadGuards() []string { return workloadQuarry(nil).names() }
 
-// limits are those of what is looked for.
+// limits returns the limit of each problem to look for.
 func (f *Options) limits(q quarry) (map[string]float64, error) {
 	if len(f.Guards) == 0 {
 		return q.usual, nil
@@ -60,15 +63,15 @@ func (f *Options) limits(q quarry) (map[string]float64, error) {
 	return out, nil
 }
 
-// sought is a search with what it is about.
+// A Search looks for faults of one workload on one or two controller versions.
 type Search struct {
 	*Options
 	quarry
 	cell plan.Cell
-	// params are those of the scenario, whose script is what is looked for.
+	// params are the scenario's parameters. The search varies only their script.
 	params any
 	limits map[string]float64
-	// versions are the one that scripts are played on, or the old and the new one.
+	// versions holds the version to search, or the old and the new version.
 	versions []string
 }
 
@@ -76,7 +79,7 @@ func (s *Search) latest() string { return s.versions[len(s.versions)-1] }
 
 func (f *Options) manifest() string { return cmp.Or(f.Rollout, f.Deployment, f.StatefulSet) }
 
-// seek reads what the search is about, as a run of the scenario would.
+// New loads the workload and its parameters in the same way as a run of the scenario.
 func New(ctx context.Context, f *Options) (*Search, error) {
 	q := quarryOf(f.Overrides)
 	limits, err := f.limits(q)

@@ -18,18 +18,19 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// A quarry is a kind of object that a search can be about.
+// A target is a kind of workload that can be searched.
 type quarry struct {
-	// scenario plays scripts on it, and has the name of the flag for its manifest.
+	// scenario runs scripts on this kind. Its name is also the name of the flag for the manifest.
 	scenario         scenario.Scenario
 	component, title string
-	// all can be looked for, with these limits, and usual is unless somebody chooses. limited is
-	// one that takes another limit.
+	// all maps every problem that can be searched for to its limit, and defaults those that are
+	// searched for without --guard. exampleGuard is one with an adjustable limit, for error
+	// messages.
 	all, usual map[string]float64
 	limited    string
-	// name is that of the user's object, "" if there is none.
+	// name returns the name of the user's workload, or "" if there is none.
 	name func(*Search) string
-	// read says whether the model has read a release.
+	// isModeled reports whether the model covers a release.
 	read func(version string) bool
 	find func(context.Context, *Search) Result
 }
@@ -80,7 +81,7 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	out := Result{Moves: answer.Moves, States: answer.States, Complete: answer.Whole, Faults: []Fault{}}
 	for _, f := range answer.Faults {
 		w := Fault{Not: string(f.Not), Because: texts(f.Because...), moves: f.Moves()}
-		// What only ends otherwise cannot be asked of one release.
+		// A difference between two releases cannot be evaluated on one of them.
 		if slices.ContainsFunc(f.Wrong, func(one rolloutsearch.Wrong) bool { return one.What != rolloutsearch.Otherwise }) {
 			w.with = func(params any) bool { return on(s.latest(), params).Has(&f) }
 		}
@@ -138,8 +139,8 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 	return out
 }
 
-// linesWith are the lines of Kubernetes that have a fault, and those that have not. They are
-// those of StatefulSets: Deployments have the same pods on all.
+// affectedReleases returns the Kubernetes release ranges that have a fault, and those that do not.
+// It uses the ranges of the StatefulSet model, because Deployments behave the same on all.
 func linesWith(search scripted.Search, what string, script []string) (on []string, not string) {
 	var without []string
 	searched := search.Releases[len(search.Releases)-1]

@@ -37,34 +37,36 @@ type BisectOptions struct {
 	RunPlan executor.RunPlanFunc
 }
 
-// bisection is one under way.
+// bisection is the state of a running bisection.
 type bisection struct {
 	*BisectOptions
 	drill    *drills.Drill
 	versions []string
-	// with are the runs of the good version.
+	// goodRuns are the runs of the good version.
 	with []compare.Run
-	// codes apply to the whole command.
+	// codes are the exit codes collected so far.
 	codes []int
 	told  BisectResult
 }
 
-// searched is what a bisection found, as JSON.
+// BisectResult is the outcome of a bisection.
 type BisectResult struct {
 	Component string  `json:"component"`
 	Good      string  `json:"good"`
 	Bad       string  `json:"bad"`
 	Trials    []Trial `json:"trials"`
-	// First differs, Last does not; between them are those that could not be told.
+	// FirstDifferent is the first release that differs from the good one, and LastSame is the last
+	// that does not. Between lists the releases between them that could not be decided.
 	First   string   `json:"first,omitempty"`
 	Last    string   `json:"last,omitempty"`
 	Between []string `json:"between,omitempty"`
-	// Untried are releases before Last that a difference may come and go in.
+	// Untried are the releases before LastSame that were not run. A difference may have appeared
+	// and disappeared in them.
 	Untried  []string `json:"untried,omitempty"`
 	ExitCode int      `json:"exitCode"`
 }
 
-// trial is one release held against the good one.
+// A Trial is the comparison of one release with the good one.
 type Trial struct {
 	Version string        `json:"version"`
 	Answer  bisect.Answer `json:"answer"`
@@ -87,7 +89,7 @@ func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 		return nil, err
 	}
 	find := bisect.Search
-	if s.Baselines != "" { // also between ends that are the same
+	if s.Baselines != "" { // also finds a temporary difference between equal ends
 		find = bisect.InOrder
 	} else if answer != bisect.Differs {
 		return s.without(answer)
@@ -129,7 +131,7 @@ func (s *bisection) names(versions []int) []string {
 	return out
 }
 
-// ending says what was found.
+// conclusion describes the result in one sentence.
 func (s BisectResult) ending() string {
 	or := ""
 	if len(s.Between) > 0 {
@@ -172,7 +174,7 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	return &bisection{BisectOptions: f, drill: d, versions: versions, told: told}, err
 }
 
-// settleComponent finds the one component that the drill varies or puts to the test.
+// inferComponent sets Component, if it is empty, to the only component that the drill tests.
 func (f *BisectOptions) settleComponent(d *drills.Drill) error {
 	p, err := plan.New(d, f.Overrides)
 	if err != nil || f.Component != "" {
@@ -199,7 +201,7 @@ func (f *BisectOptions) settleComponent(d *drills.Drill) error {
 	return nil
 }
 
-// releases are those that can be had from the good version to the bad one.
+// releasesInRange returns the available releases from the good version to the bad one.
 func releases(ctx context.Context, f *BisectOptions) ([]string, error) {
 	all, err := had(ctx, f)
 	if err != nil {
@@ -213,7 +215,8 @@ func releases(ctx context.Context, f *BisectOptions) ([]string, error) {
 	return slices.DeleteFunc(all, func(v string) bool { return semver.Compare(v, f.Good) < 0 || semver.Compare(f.Bad, v) < 0 }), nil
 }
 
-// had are all releases that can be had: recorded ones, or those that can be built.
+// availableReleases returns the recorded releases with Baselines, and otherwise those that can be
+// built.
 func had(ctx context.Context, f *BisectOptions) ([]string, error) {
 	if f.Baselines != "" {
 		return lookup.RecordedReleases(ctx, f.Baselines, f.Component)
@@ -232,7 +235,7 @@ func had(ctx context.Context, f *BisectOptions) ([]string, error) {
 	return all, nil
 }
 
-// ends holds the bad version against the good one.
+// compareEnds compares the bad version with the good one.
 func (s *bisection) ends(ctx context.Context) (bisect.Answer, error) {
 	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.Good, s.Bad, len(s.versions))
 	runs, err := s.runs(ctx, s.Good)
@@ -243,7 +246,7 @@ func (s *bisection) ends(ctx context.Context) (bisect.Answer, error) {
 	return s.trial(ctx, s.Bad)
 }
 
-// without ends a search that has nothing to find.
+// endInconclusive ends a bisection in which the good and the bad version were not shown to differ.
 func (s *bisection) without(answer bisect.Answer) (*BisectResult, error) {
 	what := "do not differ: there is nothing to find"
 	if answer == bisect.Skip {
@@ -253,7 +256,7 @@ func (s *bisection) without(answer bisect.Answer) (*BisectResult, error) {
 	return s.end(fmt.Errorf("%s %s and %s %s", s.Component, s.Good, s.Bad, what))
 }
 
-// runs are the runs of the drill on a version.
+// runsOn runs the drill on a version, or loads its recordings.
 func (s *bisection) runs(ctx context.Context, version string) ([]compare.Run, error) {
 	p, err := versioned(s.drill, s.Overrides, s.Component, version)
 	if err != nil {
@@ -277,13 +280,13 @@ func (s *bisection) runs(ctx context.Context, version string) ([]compare.Run, er
 	return lookup.Comparables(ran)
 }
 
-// trial compares a version with the good one, and says so.
+// tryVersion compares a version with the good one and records the result.
 func (s *bisection) trial(ctx context.Context, version string) (bisect.Answer, error) {
 	runs, err := s.runs(ctx, version)
 	if err != nil && ctx.Err() != nil {
 		return "", err
 	}
-	if err != nil { // cannot be built, or the drill does not go with it
+	if err != nil { // it cannot be built, or the drill does not support it
 		s.tried(version, bisect.Skip, err.Error())
 		return bisect.Skip, nil
 	}
@@ -296,13 +299,13 @@ func (s *bisection) trial(ctx context.Context, version string) (bisect.Answer, e
 	return answer, nil
 }
 
-// tried notes an answer, and tells it as soon as there is one.
+// recordTrial adds a trial to the result and prints it immediately.
 func (s *bisection) tried(version string, answer bisect.Answer, why string) {
 	s.told.Trials = append(s.told.Trials, Trial{version, answer, why})
 	fmt.Fprintf(s.Out, "%-10s %s: %s\n", version, answer, report.Visible(why))
 }
 
-// tell is what a comparison says to a bisection.
+// classify maps a comparison to a bisection result and a reason.
 func tell(c compare.Comparison) (bisect.Answer, string) {
 	for _, cell := range c.Cells {
 		if ds := cell.Behaviour(); len(ds) > 0 {

@@ -1,3 +1,5 @@
+// Package upgrade plans and runs comparisons between versions of a component. A gate decides
+// whether an upgrade is safe, and a bisection finds the release that changed a behaviour.
 package upgrade
 
 import (
@@ -101,8 +103,8 @@ func warnOfOtherKubernetes(stderr io.Writer, runs []report.Run, p *plan.Plan) {
 	}
 }
 
-// fromRecordings are the runs of both versions, and of the change between them, all of
-// which must have been recorded.
+// LoadRecorded loads the runs of both versions and of the upgrade from dir. All of them must have
+// been recorded.
 func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides Runs, err error) {
 	for i, side := range []struct {
 		version string

@@ -18,18 +18,19 @@ import (
 	"reckon.dev/reckon/harness/workflow/search"
 )
 
-// gatePlan is what a gate runs, and what is compared with what.
+// GatePlan holds a gate's three plans: the old version, the new version, and the upgrade itself.
 type GatePlan struct {
 	old, new, swaps *plan.Plan
 }
 
-// joined is one plan of what is run, and which of the three each cell comes from.
+// Join merges the plans into one. For each cell it also returns the index in Runs of the plan that
+// the cell came from.
 func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
-	if f.Baselines != "" { // the old version's runs are there
+	if f.Baselines != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
 	all, from := plan.Join(p.old, p.new, p.swaps)
-	// The change itself takes longest: begun last, it would run alone at the end.
+	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
 	if i := slices.Index(from, 2); i > 0 {
 		all.Cells, from = first(all.Cells, i), first(from, i)
 	}
@@ -40,7 +41,7 @@ func first[T any](all []T, i int) []T {
 	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 }
 
-// plan makes the plans of both versions, and that of the change between them.
+// Plan returns the plans of both versions and of the upgrade between them.
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.Interruptible(ctx, func() (GatePlan, error) {
 		p, err := f.makePlan()
@@ -74,7 +75,7 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	return out, err
 }
 
-// defaultGate is the drill that shows what a release of a component changed.
+// defaultDrill returns the drill that a component's gate runs by default, or "" if there is none.
 func defaultGate(component string) string {
 	switch component {
 	case scenario.ArgoRollouts:
@@ -85,8 +86,8 @@ func defaultGate(component string) string {
 	return ""
 }
 
-// versioned plans a drill with a version of a component, and leaves out the cells in
-// which that takes no part.
+// planVersion plans a drill on one version of a component. It drops the cells that do not use the
+// component.
 func versioned(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
 	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
 	p, err := plan.New(d, o)
@@ -100,15 +101,15 @@ func versioned(d *drills.Drill, o plan.Overrides, component, version string) (*p
 	return p, nil
 }
 
-// replacing are the scenarios in which the new version of a component takes the place of
-// the old one under a fleet that lies still. Their parameters are the versions and the fleet.
+// upgradeScenarios maps a component to the scenario that upgrades it under idle workloads. The
+// parameters of these scenarios are the versions and the manifests.
 var replacing = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
 
-// swapPlan plans the change from the old version to the new one, for components whose
-// fleets there is a scenario for. These cells have no pair: they hold both versions.
+// planUpgrade plans the upgrade from the old version to the new one, if the component has a
+// scenario for that. These cells use both versions, so they are not compared with other cells.
 func (f *Gate) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
 	name, way := replacing[f.Component], onTheWay(f.From, f.To)
-	// Without a fleet nobody has asked for releases on the way, nor for a way back.
+	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
 	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !later(f.To, f.From))
 	if name == "" || far && f.Fleet == "" {
 		if f.Fleet != "" {
@@ -131,7 +132,7 @@ func (f *Gate) swapPlan(beside *drills.Drill) (*plan.Plan, error) {
 		o.Set = append(o.Set, "fleet="+f.Fleet)
 	}
 	p, err := plan.New(d, o)
-	if err != nil && f.Fleet != "" { // nobody typed --set
+	if err != nil && f.Fleet != "" { // name the flag that the user typed
 		err = errors.New(strings.Replace(err.Error(), "--set fleet=", "--fleet ", 1))
 	}
 	return p, err
@@ -141,8 +142,8 @@ func later(version, than string) bool {
 	return semver.Compare(scenario.ModelVersion(version), scenario.ModelVersion(than)) > 0
 }
 
-// onTheWay are releases of Kubernetes of the minor versions in between, the last known ones:
-// a control plane takes one minor version at a time.
+// intermediateReleases returns the latest known Kubernetes release of each minor version between
+// from and to. A control plane is upgraded one minor version at a time.
 func onTheWay(from, to string) []string {
 	newest := map[string]string{}
 	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
@@ -155,10 +156,12 @@ func onTheWay(from, to string) []string {
 	return slices.SortedFunc(maps.Values(newest), semver.Compare)
 }
 
-// gateMoves is how long the scripts are that a gate searches: a second or two.
+// gateSearchMoves is the maximum script length in a gate's search, which then takes a second or
+// two.
 const gateMoves = 4
 
-// addFound gives both versions of a gate the cells that no drill can have: scripts that end otherwise.
+// addSearchCells searches for scripts whose result differs between the versions, and adds them as
+// cells to the plans of both.
 func (f *Gate) addFound(ctx context.Context, p GatePlan) error {
 	if f.Component != scenario.ArgoRollouts || f.Search < 0 {
 		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
