@@ -16,8 +16,8 @@ import (
 )
 
 func main() {
-	// client-go, controller-runtime and Helm log on their own, process-wide; what
-	// matters of it reaches our errors.
+	// client-go, controller-runtime and Helm write to process-wide loggers. Discard that output:
+	// anything important is also returned as an error.
 	log.SetOutput(io.Discard)
 	klog.SetLogger(logr.Discard())
 	ctrllog.SetLogger(logr.Discard())

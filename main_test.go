@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
-// asProgram makes this test binary be reckon.
+// runMainEnv is the environment variable that makes this test binary run as reckon.
 const asProgram = "RECKON_TEST_MAIN"
 
 func TestMain(m *testing.M) {
@@ -23,8 +23,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestPromisedCommands runs, with clusters, what people type since the first release:
-// one command after the other in one directory.
+// TestPromisedCommands runs the commands that must keep working since the first release. They run
+// in order, in one directory, on real clusters.
 func TestPromisedCommands(t *testing.T) {
 	t.Parallel()
 	reckon := tier.Reckon(t)
@@ -35,7 +35,7 @@ func TestPromisedCommands(t *testing.T) {
 }
 
 func TestMakeDrill(t *testing.T) {
-	tier.Wide.Need(t) // .ci/run begins with it
+	tier.Wide.Need(t) // .ci/run already runs make drill first
 	out := run(t, ".", "make drill")
 	for _, want := range []string{"AS PREDICTED, UNSAFE", "BROKEN (as predicted)", "overload  1.5    20               20"} {
 		if !strings.Contains(out, want) {
@@ -44,9 +44,8 @@ func TestMakeDrill(t *testing.T) {
 	}
 }
 
-// TestTranscripts runs the console blocks of the README and of docs, none of which needs
-// a cluster: the lines below a command are lines that it prints, in this order. Three dots
-// stand for the rest of a line.
+// TestTranscripts runs the console blocks of the README and the docs; none needs a cluster. Each
+// command must print the lines below it, in that order. Three dots match the rest of a line.
 func TestTranscripts(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("docs/*.md")
@@ -66,7 +65,7 @@ func TestTranscripts(t *testing.T) {
 				t.Parallel()
 				command := c.command
 				if slices.Contains([]string{"compare", "check", "search"}, strings.Fields(command + " x")[1]) {
-					command += " || test $? = 1" // something differs, is unsafe, or was found
+					command += " || test $? = 1" // exit code 1 reports a finding and is expected
 				}
 				out := run(t, dir, command, asProgram+"=1", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 				rest := strings.Split(out, "\n")
@@ -86,8 +85,8 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// readersPlace is a directory with what the pages take for granted: recordings of a
-// clone, manifests, and the drill file that drills.md begins with.
+// newDocsWorkdir returns a directory with the files that the docs assume: baselines, manifests, and
+// the first drill file in drills.md.
 func readersPlace(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -119,7 +118,7 @@ func link(t *testing.T, to, from string) {
 	}
 }
 
-// TestTheReadmeCountsAsTheCatalogueDoes: how many recorded runs went as predicted.
+// The README must quote the catalogue's count of runs that went as predicted.
 func TestTheReadmeCountsAsTheCatalogueDoes(t *testing.T) {
 	t.Parallel()
 	counts := regexp.MustCompile(`Recorded: (\d+); as predicted: (\d+);`).FindStringSubmatch(read(t, "results/catalogue.md"))
@@ -131,7 +130,8 @@ func TestTheReadmeCountsAsTheCatalogueDoes(t *testing.T) {
 	}
 }
 
-// TestLinks follows every link of a page to a file of this repository, and to a heading.
+// TestLinks checks that every relative link in a Markdown file points to an existing file and
+// heading.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	code := regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]+`")
@@ -166,7 +166,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// headings are the names by which links know them.
+// headings returns the anchor names of a page's headings.
 func headings(page string) []string {
 	var out []string
 	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
@@ -176,8 +176,8 @@ func headings(page string) []string {
 	return out
 }
 
-// TestShippedDrills runs the drills of Kubernetes' own controllers: every claim
-// of every cell must hold on the real ones.
+// TestShippedDrills runs the drills for the built-in Kubernetes controllers. Every claim must hold
+// on the real controllers.
 func TestShippedDrills(t *testing.T) {
 	tier.Wide.Need(t)
 	reckon := tier.Reckon(t)
@@ -188,8 +188,8 @@ func TestShippedDrills(t *testing.T) {
 	}
 }
 
-// TestTheDrillOfRealPods runs what `make drill-kind` runs: every claim must hold
-// on real pods under real requests, and nothing may be left of them.
+// TestKindDrillOnRealPods runs the same drill as `make drill-kind`. Every claim must hold with real
+// pods and requests, and no cluster may remain.
 func TestTheDrillOfRealPods(t *testing.T) {
 	reckon := tier.Kind(t)
 	before := run(t, ".", reckon+" cluster list")
@@ -210,7 +210,7 @@ type transcript struct {
 	output  []string
 }
 
-// transcripts are those of a page's console blocks, at least so many.
+// transcripts parses a page's console blocks. It fails if they have fewer than minCount commands.
 func transcripts(t *testing.T, page string, least int) []transcript {
 	t.Helper()
 	var out []transcript

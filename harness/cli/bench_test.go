@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/measure"
 )
 
-// reckon runs the program that RECKON names.
+// reckon runs the binary that the environment variable RECKON names.
 func reckon(b *testing.B, args ...string) {
 	b.Helper()
 	path := os.Getenv("RECKON")
@@ -36,7 +36,7 @@ func reckon(b *testing.B, args ...string) {
 	}
 }
 
-// BenchmarkStart: what needs no cluster answers at once.
+// BenchmarkStart measures the latency of commands that need no cluster.
 func BenchmarkStart(b *testing.B) {
 	const runs = 20
 	var help, predict measure.Numbers
@@ -51,13 +51,13 @@ func BenchmarkStart(b *testing.B) {
 	predict.Times(1000).Report(b, "predict_ms")
 }
 
-// BenchmarkCell: one cell from the command to the report, and how much of that
-// is the script, which waits on purpose.
+// BenchmarkCell measures one cell from start to report. It reports the script's share separately,
+// because the script waits on purpose.
 func BenchmarkCell(b *testing.B) {
 	benchmarkRun(b, "rollback-window", "--set", "replicas=20", "--set", "ramp=1s", "--set", "quiet=10s")
 }
 
-// BenchmarkDrill is `make drill` with everything built.
+// BenchmarkDrill measures `make drill` with all components cached.
 func BenchmarkDrill(b *testing.B) { benchmarkRun(b, "default") }
 
 func benchmarkRun(b *testing.B, args ...string) {
@@ -75,7 +75,7 @@ func benchmarkRun(b *testing.B, args ...string) {
 	rest.Report(b, "around_s")
 }
 
-// scriptTime is the time from the first step's begin to the last one's end.
+// scriptTime returns the time from the start of the first step to the end of the last.
 func scriptTime(b *testing.B, file string) time.Duration {
 	b.Helper()
 	f, err := os.Open(file)
@@ -105,8 +105,8 @@ func scriptTime(b *testing.B, file string) time.Duration {
 	}
 }
 
-// BenchmarkCompare: two campaigns of 60 recordings each, from their files to what is
-// printed. They are the same, so nothing is.
+// BenchmarkCompare measures the comparison of two identical campaigns of 60 recordings each,
+// including reading the files.
 func BenchmarkCompare(b *testing.B) {
 	runs, err := filepath.Glob("../../results/baselines/*/*-kubernetes-v1.37.2-*")
 	if err != nil || len(runs) < 60 {

@@ -157,7 +157,7 @@ func TestCheckNeverPrintsContentFromOutside(t *testing.T) {
 			route := rapid.SampledFrom([]string{"relative", "absolute", "chained"}).Draw(rt, "route")
 			args = append(args, addEscape(files, top, i, secrets, route)...)
 		}
-		// Links between arbitrary places add cycles and further routes.
+		// Links between arbitrary directories add cycles and further routes.
 		places := rapid.SampledFrom([]string{"repo", "repo/c", "repo/c/templates", "repo/more", "repo/.git", "outside", "."})
 		for n := range rapid.IntRange(0, 2).Draw(rt, "links") {
 			files[fmt.Sprintf("%s/link%d", places.Draw(rt, "from"), n)] = "-> " + filepath.Join(top, places.Draw(rt, "to"))
@@ -235,7 +235,8 @@ func TestManifestInput(t *testing.T) {
 	}
 }
 
-// A printed command names the same file again, and no file name controls a terminal or a CI job.
+// A printed command must quote file names correctly, and no file name may inject control sequences
+// into a terminal or a CI log.
 func TestCheckOutputKeepsFileNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"it's a file.yaml", "a\x1b[31m\a.yaml", "two\nlines\t'.yaml", "::error::x.yaml", "##[error]\\ü\xff.yaml"} {

@@ -30,10 +30,10 @@ spec:
       - setWeight: 100
 `
 
-// safeRollout is it without its last weight.
+// safeRollout is unsafeRollout without its last setWeight step.
 var safeRollout = strings.Replace(unsafeRollout, "      - setWeight: 100\n", "", 1)
 
-// TestCheck: what it ends with, and what it says then.
+// TestCheck checks the exit code and output of `reckon check`.
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -94,8 +94,8 @@ func TestCheck(t *testing.T) {
 	})
 }
 
-// TestCheckAgainstAnotherState fails on what the change makes unsafe, says what differs, and
-// leaves nothing behind. Another state is a commit or a directory.
+// With --against, check fails only on what the change makes unsafe, prints the edits, and removes
+// its temporary files. The other state may be a commit or a directory.
 func TestCheckAgainstAnotherState(t *testing.T) {
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)

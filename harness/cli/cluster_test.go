@@ -11,7 +11,7 @@ import (
 func TestWhichClusterGoesDown(t *testing.T) {
 	t.Parallel()
 	up := func(name string) cluster.Summary { return cluster.Summary{Name: name, Detached: true} }
-	of := func(name string) cluster.Summary { return cluster.Summary{Name: name} } // of a run under way
+	of := func(name string) cluster.Summary { return cluster.Summary{Name: name} } // belongs to a running drill
 	for name, c := range map[string]struct {
 		clusters []cluster.Summary
 		args     string

@@ -23,20 +23,20 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
-// slots bounds how many commands with clusters run at a time.
+// slots limits the number of concurrent tests that start clusters.
 var slots = make(chan struct{}, 2)
 
-// place is where a command may leave something: clusters, results and
-// temporary files of its own.
+// A sandbox gives the commands of one test their own directories for clusters, results and
+// temporary files.
 type place struct {
 	t                        *testing.T
 	reckon                   string
 	clusters, results, temps string
-	// env is added to that of the tests.
+	// env is added to the test's own environment.
 	env []string
 }
 
-// newPlace skips without the program.
+// newSandbox returns a sandbox. It skips the test if the reckon binary is not available.
 func newPlace(t *testing.T) *place {
 	t.Helper()
 	reckon := tier.Reckon(t)
@@ -51,18 +51,18 @@ func newPlace(t *testing.T) *place {
 	return p
 }
 
-// small is a run that is over soon.
+// shortRunArgs returns the arguments of a run that finishes quickly.
 func small(more ...string) []string {
 	return append([]string{"rollback-window", "--set", "replicas=2", "--set", "minPodsPerReplicaSet=1", "--set", "ramp=200ms", "--set", "quiet=1s"}, more...)
 }
 
-// command is the program at work, the leader of a process group as under a shell.
+// A command is a running reckon process. It leads its own process group, as it would in a shell.
 type command struct {
 	*place
 	cmd    *exec.Cmd
 	stdout strings.Builder
 	pipe   io.Closer
-	lines  chan string // of standard error
+	lines  chan string // lines of standard error
 
 	mu     sync.Mutex
 	stderr strings.Builder
@@ -113,7 +113,7 @@ func (c *command) errors() string {
 	return c.stderr.String()
 }
 
-// await returns when standard error has a line with the text.
+// await waits until a line of standard error contains text.
 func (c *command) await(text string) {
 	c.t.Helper()
 	never := await.Context(c.t).Done()
@@ -132,7 +132,7 @@ func (c *command) await(text string) {
 	}
 }
 
-// signal signals the whole group, as a terminal does.
+// signal sends s to the whole process group, as a terminal does.
 func (c *command) signal(s syscall.Signal) {
 	c.t.Helper()
 	if err := syscall.Kill(-c.cmd.Process.Pid, s); err != nil {
@@ -140,7 +140,7 @@ func (c *command) signal(s syscall.Signal) {
 	}
 }
 
-// ends waits for the end and returns the exit code, -1 for a signal.
+// wait waits for the command to exit and returns its exit code, or -1 if a signal killed it.
 func (c *command) ends() int {
 	c.t.Helper()
 	never := await.Context(c.t).Done()
@@ -164,7 +164,7 @@ func (c *command) ends() int {
 	}
 }
 
-// exits wants an exit code.
+// expectExit waits for the command and checks its exit code.
 func (c *command) exits(want int) {
 	c.t.Helper()
 	if got := c.ends(); got != want {
@@ -180,7 +180,7 @@ func (p *place) processes() []process.Stray {
 	return strays
 }
 
-// ports are those of the clusters that there are.
+// ports returns the ports of the sandbox's clusters by component name.
 func (p *place) ports() map[string]int {
 	out := map[string]int{}
 	files, _ := filepath.Glob(filepath.Join(p.clusters, "*", "cluster.json"))
@@ -188,7 +188,7 @@ func (p *place) ports() map[string]int {
 		var state struct{ Ports map[string]int }
 		raw, err := os.ReadFile(file)
 		if err != nil || json.Unmarshal(raw, &state) != nil {
-			continue // on its way in or out
+			continue // the cluster is being created or removed
 		}
 		for name, port := range state.Ports {
 			out[name] = port
@@ -197,8 +197,8 @@ func (p *place) ports() map[string]int {
 	return out
 }
 
-// nothingLeft: no process, no directory, no temporary file, no port. The lock
-// of a clean-up stays.
+// expectNoLeaks checks that no process, directory, temporary file or open port remains. The
+// cleanup's lock file may remain.
 func (p *place) nothingLeft(ports map[string]int) {
 	p.t.Helper()
 	if strays := p.processes(); len(strays) > 0 {
@@ -211,7 +211,7 @@ func (p *place) nothingLeft(ports map[string]int) {
 			p.t.Errorf("left in %s: %v, %v", dir, entries, err)
 		}
 	}
-	// A dead process is gone from sight a moment before its sockets are.
+	// A process disappears shortly before its sockets are closed.
 	for name, port := range ports {
 		await.Until(p.t, "port of "+name+" is free", func() bool {
 			listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
@@ -220,7 +220,7 @@ func (p *place) nothingLeft(ports map[string]int) {
 	}
 }
 
-// runDirs are the runs below the results, without the link.
+// runDirs returns the run directories in the results, without the link to the latest run.
 func (p *place) runDirs() []string {
 	p.t.Helper()
 	entries, err := os.ReadDir(filepath.Join(p.results, "runs"))

@@ -55,7 +55,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// The page is whole: both timelines, and nothing that is fetched.
+// The HTML page must be self-contained and show both timelines.
 func TestCompareAsPage(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "compare", "-o", "html", committed+"@drill=rollback-versions,argo-rollouts=v1.8.2", committed+"@drill=rollback-versions,argo-rollouts=v1.9.2")
@@ -73,7 +73,7 @@ func TestCompareAsPage(t *testing.T) {
 	}
 }
 
-// The releases of results/baselines, in which the difference comes and goes.
+// In the releases of results/baselines, the difference appears and then disappears again.
 func TestBisectOverRecordings(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

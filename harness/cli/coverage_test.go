@@ -21,7 +21,7 @@ const (
 	notConfirmed = "not yet confirmed by a run"
 )
 
-// unreadVersionFlags returns, for each component of s, the flags that select v1.99.0 of it.
+// unmodeledVersionFlags returns, for each component of s, the flags that select v1.99.0 of it.
 func unreadVersionFlags(s scenario.Scenario) [][]string {
 	var out [][]string
 	for _, component := range scenario.Versioned(s, cluster.Offered(cluster.Embedded)) {
@@ -52,7 +52,7 @@ func TestEveryScenarioNotesUnreadVersions(t *testing.T) {
 					if code != exit.Pass || !json.Valid([]byte(stdout)) {
 						t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 					}
-					want := min(1, len(flags)) // the default versions have all been read
+					want := min(1, len(flags)) // the models cover all default versions
 					if got := strings.Count(stdout, "v1.99.0"+notCompared); got != want || want == 0 && strings.Contains(stdout, notCompared) {
 						t.Errorf("%q: %d notes on v1.99.0, want %d and none on a default version", args, got, want)
 					}

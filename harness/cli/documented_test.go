@@ -16,18 +16,16 @@ import (
 	"reckon.dev/reckon/drills"
 )
 
-// root of the repository, as tests of this package see it.
+// root is the path of the repository root, relative to this package.
 const root = "../.."
 
-// TestCommandsThatAreWrittenDownExist: those of workflows, of the scripts that these
-// run, of the README and of the track record are what the command line takes, and what
-// the Makefile has.
+// Every command in the CI workflows, their scripts, the docs and the track record must be a valid
+// reckon command line or an existing Makefile target.
 func TestCommandsThatAreWrittenDownExist(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		lines []string
-		// least is how many commands there are at least: a parser that finds none would
-		// find no mistake either.
+		// least is the minimum number of commands, so that the test fails if the parser finds none.
 		least int
 	}{
 		"the nightly workflow": {workflow(t, ".github/workflows/nightly.yml"), 5},
@@ -97,7 +95,7 @@ func TestACommandThatIsNoneIsFound(t *testing.T) {
 	}
 }
 
-// ofExample puts the drill of docs/ci where a reader has a copy of it.
+// withExampleDrill replaces the path ci/drill.yaml with that of the example in docs/ci.
 func ofExample(lines []string) []string {
 	out := slices.Clone(lines)
 	for i := range out {
@@ -106,7 +104,8 @@ func ofExample(lines []string) []string {
 	return out
 }
 
-// pages are the README and all below docs, with the files that their commands name.
+// allDocs returns the text of the README and all docs, with example drill paths replaced by an
+// existing file.
 func pages(t *testing.T) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
@@ -129,7 +128,7 @@ func text(t *testing.T, path string) string {
 	return string(raw)
 }
 
-// workflow are the lines that the steps of a workflow run.
+// workflowCommands returns the shell lines of all steps of a GitHub workflow.
 func workflow(t *testing.T, path string) []string {
 	t.Helper()
 	var w struct {
@@ -159,7 +158,8 @@ func workflow(t *testing.T, path string) []string {
 	return out
 }
 
-// blocks are the lines of the code that begins so, with what the beginning holds of it.
+// codeBlockLines returns the lines of each code block or span whose start matches the regular
+// expression begin. It includes the matched text after the backticks.
 func blocks(text, begin string) []string {
 	var out []string
 	for _, at := range regexp.MustCompile(begin).FindAllStringIndex(text, -1) {
@@ -173,13 +173,14 @@ func blocks(text, begin string) []string {
 	return out
 }
 
-// separators are what stands between the commands of a line.
+// separators matches the shell operators between commands, and trailing comments.
 var separators = regexp.MustCompile(`\|\||&&|[;|]| # .*$`)
 
-// word of a shell: quoted parts hold blanks, and variables stand for some text.
+// shellWord matches one shell word. Quoted parts may contain spaces, and variables are not
+// expanded.
 var word = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 
-// commandsOf are the commands of reckon, make and the scripts of .ci.
+// extractCommands returns the words of each call of reckon, make or a script in .ci.
 func commandsOf(lines []string) [][]string {
 	var out [][]string
 	for _, line := range lines {
@@ -193,7 +194,7 @@ func commandsOf(lines []string) [][]string {
 	return out
 }
 
-// wordsOf takes quotes and redirections away.
+// splitWords splits a command into words and removes quotes and redirections.
 func wordsOf(command string) []string {
 	command = strings.TrimPrefix(strings.TrimSpace(command), "$ ")
 	var out []string
@@ -206,7 +207,7 @@ func wordsOf(command string) []string {
 	return out
 }
 
-// accepts says whether a command would be taken, without running it.
+// validateCommand returns an error if a command would be rejected. It does not run the command.
 func accepts(words []string) error {
 	switch {
 	case words[0] == "make":

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// TestGatePages holds pages of results/gates against the recordings that decide them: `make
-// track-record` writes them anew.
+// TestGatePages checks that the pages in results/gates match their recordings. `make track-record`
+// regenerates them.
 func TestGatePages(t *testing.T) {
 	t.Parallel()
 	for change, want := range map[string]int{"v1.9.2 v1.10.1": exit.Pass, "v1.9.2 v1.8.3": exit.Fail} {

@@ -31,7 +31,7 @@ type guide struct {
 	remaining []string
 	dir       string
 	env       []string
-	// hash is that of the last plan that was printed.
+	// hash is the hash of the most recently printed plan.
 	hash string
 }
 
@@ -272,7 +272,7 @@ func (g *guide) runDrillThroughGit(directPlan string) {
 }
 
 // watchUpgrade changes only the controller's Deployment, which is enough to check the command and
-// its RBAC. TestAnUpgradeOfTheController replaces the running controller too.
+// its RBAC. TestWatchControllerUpgrade replaces the running controller too.
 func (g *guide) watchUpgrade() {
 	g.succeed(g.next("-o role"))
 	c := g.begin(g.next("--all"))

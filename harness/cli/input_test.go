@@ -19,10 +19,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Whatever a command waits for, an interrupt ends it.
+// An interrupt must end a command that is blocked on reading its input.
 func TestInterruptEndsWhatOnlyReads(t *testing.T) {
 	t.Parallel()
-	silent, held, err := os.Pipe() // nobody writes to it
+	silent, held, err := os.Pipe() // never written to, so reads block
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestInterruptEndsWhatOnlyReads(t *testing.T) {
 	}
 }
 
-// Whatever a machine may read is there as JSON.
+// Every machine-readable result is available as JSON.
 func TestJSON(t *testing.T) {
 	t.Parallel()
 	run := committed + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
@@ -72,7 +72,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// Every command takes both names of the flag, whichever it had first.
+// Every command accepts both --output and --format.
 func TestOutputHasTwoNames(t *testing.T) {
 	t.Parallel()
 	run := committed + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
@@ -86,7 +86,7 @@ func TestOutputHasTwoNames(t *testing.T) {
 	}
 }
 
-// What a shell offers after a tab.
+// TestCompletion checks the shell completions.
 func TestCompletion(t *testing.T) {
 	t.Parallel()
 	results := done(t, nil)
@@ -121,8 +121,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-// Last night against tonight: campaigns by name and by directory, cell by cell and
-// version by version.
+// Campaigns can be compared by name or by directory, in full or for one version.
 func TestCompareCampaigns(t *testing.T) {
 	t.Parallel()
 	results := done(t, nil)
@@ -147,7 +146,7 @@ func TestCompareCampaigns(t *testing.T) {
 	}
 }
 
-// A gate's campaign is resumed by gate, and not taken for that of a drill.
+// A gate's campaign is resumed by `reckon gate`, and `reckon run` refuses it.
 func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	results := done(t, func(m *campaign.Manifest) {
@@ -168,7 +167,7 @@ func TestGatesAreCampaignsOfTheirOwn(t *testing.T) {
 	}
 }
 
-// A gate that was interrupted decides by what was done before, too.
+// A resumed gate includes the runs that were completed before the interruption.
 func TestAGateOfWhichNothingIsLeftDecidesAgain(t *testing.T) {
 	t.Parallel()
 	drill := filepath.Join(t.TempDir(), "mine.yaml")

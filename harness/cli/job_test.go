@@ -25,7 +25,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// A yard is a restricted namespace on real nodes, and an account with the printed Role.
+// A jobFixture is a namespace with restricted Pod Security on a kind cluster, and a ServiceAccount
+// with the Role that Reckon prints.
 type yard struct {
 	*shop
 	image string
@@ -61,7 +62,7 @@ func (y *yard) reckon(args ...string) *command {
 	return y.here().run(append(args, "--kubeconfig", y.kubeconfig, "--trust", y.trust, "-o", "json")...)
 }
 
-// campaign begins one of so many cells.
+// campaign starts a campaign with the given numbers of cells and shards.
 func (y *yard) campaign(cells, shards int, more ...string) *command {
 	text := "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: many}\nspec:\n  scenarios:\n"
 	for i := range cells {
@@ -78,7 +79,7 @@ func (y *yard) pods() []corev1.Pod {
 	return all.Items
 }
 
-// ends holds the code and what was said against a command, which must leave nothing.
+// expectEnd checks a command's exit code and standard error, and that no Job or pod remains.
 func (y *yard) ends(c *command, code int, said ...string) {
 	y.t.Helper()
 	c.exits(code)
@@ -93,7 +94,7 @@ func (y *yard) ends(c *command, code int, said ...string) {
 	}
 }
 
-// whole wants each cell once, and from a pod.
+// expectAllCells checks that each cell ran exactly once, in a pod.
 func (y *yard) whole(c *command, cells int) {
 	y.t.Helper()
 	var out struct{ Runs []judge.Verdict }
@@ -126,7 +127,7 @@ func TestACampaignAsAJob(t *testing.T) {
 	y.losesPods()
 }
 
-// losesLogs: while the connection is lost, one log is cut and another one rotated.
+// testLostLogs truncates one pod's log and rotates another's while the connection is down.
 func (y *yard) losesLogs() {
 	c := y.campaign(4, 2)
 	c.await("2 shards")
@@ -148,7 +149,7 @@ func (y *yard) losesLogs() {
 	y.whole(c, 4)
 }
 
-// losesPods: one is deleted, and the node of the other drained.
+// testLostPods deletes one pod and drains the node of the other.
 func (y *yard) losesPods() {
 	before, c := len(y.runDirs()), y.campaign(24, 2)
 	c.await("2 of 24")

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// withoutEngine takes all container engines out of reach.
+// withoutEngine makes all container engines unavailable.
 func withoutEngine(t *testing.T) {
 	t.Helper()
 	t.Setenv("KIND_EXPERIMENTAL_PROVIDER", "no-such-engine")
@@ -48,8 +48,8 @@ func TestTheDoctorLetsAMachineDoWithoutGo(t *testing.T) {
 	}
 }
 
-// withEngine puts a docker into PATH that does what the script says, and returns
-// where it notes what it is asked.
+// withEngine puts a fake docker that runs script into PATH. It returns the file that logs the
+// calls.
 func withEngine(t *testing.T, script string) (calls string) {
 	t.Helper()
 	bin := t.TempDir()

@@ -42,8 +42,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-// theirs is a cluster that was made for these tests, and is somebody else's to the commands
-// that they try: those get a kubeconfig and nothing more.
+// A liveCluster is a cluster that the tests create. The commands under test treat it as a user's
+// existing cluster and get only a kubeconfig.
 type theirs struct {
 	*place
 	dir    string
@@ -51,7 +51,7 @@ type theirs struct {
 	client client.Client
 }
 
-// newTheirs brings one up, with Argo Rollouts and an audit log.
+// newLiveCluster starts a cluster with Argo Rollouts and an audit log.
 func newTheirs(t *testing.T, version string) *theirs {
 	t.Helper()
 	p := newPlace(t)
@@ -67,7 +67,7 @@ func newTheirs(t *testing.T, version string) *theirs {
 	return out
 }
 
-// as is a client of somebody who writes under a name.
+// clientAs returns an admin client whose field manager is name.
 func (th *theirs) as(name string) client.Client {
 	th.t.Helper()
 	config := rest.CopyConfig(th.admin)
@@ -79,8 +79,8 @@ func (th *theirs) as(name string) client.Client {
 	return c
 }
 
-// shopManifest is a service as somebody has it. Its pods wait for the gate, which the tests open
-// for one at a time, as programs start that take their time.
+// shopManifest is a typical user's service. Its pods have a readiness gate, which the tests open
+// for one pod at a time to simulate a slow start.
 const shopManifest = `
 apiVersion: v1
 kind: Service
@@ -125,7 +125,7 @@ spec:
       steps: STEPS
 `
 
-// A shop is a namespace with that service, and somebody's rights in it.
+// A shop is a namespace with shopManifest and a ServiceAccount for Reckon.
 type shop struct {
 	*theirs
 	t          *testing.T
@@ -133,12 +133,12 @@ type shop struct {
 	kubeconfig string
 	trust      string
 	cache      string
-	// written is what the first audited bytes of the audit log have of its account.
+	// written lists the ServiceAccount's writes found in the first audited bytes of the audit log.
 	written []string
 	audited int64
 }
 
-// newShop makes a service and a ServiceAccount without permissions.
+// newShop creates the service and a ServiceAccount without permissions.
 func (th *theirs) newShop(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
 	s := th.newService(t, namespace, steps)
@@ -147,7 +147,7 @@ func (th *theirs) newShop(t *testing.T, namespace, steps string) *shop {
 	return s
 }
 
-// newService makes a service, and returns when its first version is promoted.
+// newService creates the service and waits until its first version is promoted.
 func (th *theirs) newService(t *testing.T, namespace, steps string) *shop {
 	t.Helper()
 	s := &shop{theirs: th, t: t, namespace: namespace, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), trust: filepath.Join(t.TempDir(), "trust.yaml"), cache: t.TempDir()}
@@ -168,7 +168,7 @@ func (s *shop) create(o client.Object) {
 	}
 }
 
-// outlive waits until each ReplicaSet of the shop is older than that.
+// waitForAge waits until every ReplicaSet in the namespace is older than age.
 func (s *shop) outlive(age time.Duration) {
 	s.t.Helper()
 	sets := &appsv1.ReplicaSetList{}
@@ -180,7 +180,7 @@ func (s *shop) outlive(age time.Duration) {
 	}
 }
 
-// apply creates the objects of manifests, in the shop's namespace unless they say another.
+// apply applies the manifests. Objects without a namespace go to the shop's.
 func (s *shop) apply(manifests string) {
 	s.t.Helper()
 	if err := applyManifests(s.t.Context(), s.client, strings.NewReader(manifests), s.namespace); err != nil {
@@ -188,7 +188,7 @@ func (s *shop) apply(manifests string) {
 	}
 }
 
-// login writes the service account's kubeconfig, for a server's address.
+// login writes the ServiceAccount's kubeconfig for the given server URL.
 func (s *shop) login(server string) {
 	s.t.Helper()
 	s.loginWithCA(server, s.admin.CAData)
@@ -252,14 +252,14 @@ func (s *shop) revokePods() {
 	}
 }
 
-// here is the place of the shop's own test.
+// testSandbox returns the cluster's sandbox, bound to the shop's own test.
 func (s *shop) here() *place {
 	p := *s.place
 	p.t = s.t
 	return &p
 }
 
-// start runs a command as the service account, which sees this shop's files only.
+// start runs a command as the ServiceAccount, with this shop's kubeconfig, trust file and cache.
 func (s *shop) start(args ...string) *command {
 	s.t.Helper()
 	return s.here().start(append(args, "--context", "stage", "--kubeconfig", s.kubeconfig, "--trust", s.trust, "--cache", s.cache)...)
@@ -274,7 +274,7 @@ func (s *shop) rollout() *v1alpha1.Rollout {
 	return ro
 }
 
-// spec is that of the Rollout, as text.
+// spec returns the Rollout's spec as JSON.
 func (s *shop) spec() string {
 	s.t.Helper()
 	o := &unstructured.Unstructured{}
@@ -302,7 +302,7 @@ func (s *shop) until(what string, ok func(*v1alpha1.Rollout) bool) {
 	await.Until(s.t, what, func() bool { return ok(s.rollout()) })
 }
 
-// edit changes the Rollout as somebody with kubectl does.
+// edit patches the Rollout as the field manager who.
 func (s *shop) edit(who string, change func(*v1alpha1.Rollout)) {
 	s.t.Helper()
 	ro := s.rollout()
@@ -313,7 +313,7 @@ func (s *shop) edit(who string, change func(*v1alpha1.Rollout)) {
 	}
 }
 
-// startPods opens the gate of one pod after the other.
+// startPods opens the readiness gate of one pod at a time.
 func (s *shop) startPods(ctx context.Context) {
 	for ctx.Err() == nil {
 		pods := &corev1.PodList{}
@@ -326,7 +326,7 @@ func (s *shop) startPods(ctx context.Context) {
 			}
 			before := pod.DeepCopy()
 			pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: "shop/started", Status: corev1.ConditionTrue})
-			_ = s.client.Status().Patch(ctx, &pod, client.StrategicMergeFrom(before)) // it may be gone
+			_ = s.client.Status().Patch(ctx, &pod, client.StrategicMergeFrom(before)) // the pod may have been deleted
 			break
 		}
 		select {
@@ -336,7 +336,7 @@ func (s *shop) startPods(ctx context.Context) {
 	}
 }
 
-// writes are what the service account wrote, by the server's own account.
+// writes returns the ServiceAccount's writes according to the audit log.
 func (s *shop) writes() []string {
 	s.t.Helper()
 	f, err := os.Open(filepath.Join(s.dir, "logs", "audit.log"))
@@ -347,7 +347,7 @@ func (s *shop) writes() []string {
 	lines := bufio.NewReader(io.NewSectionReader(f, s.audited, math.MaxInt32))
 	for {
 		line, err := lines.ReadBytes('\n')
-		if errors.Is(err, io.EOF) { // the rest may be on its way
+		if errors.Is(err, io.EOF) { // the last line may still be incomplete
 			return slices.Clone(s.written)
 		}
 		if s.audited += int64(len(line)); err == nil && !bytes.Contains(line, []byte(s.namespace+":reckon")) {
@@ -371,7 +371,7 @@ func (s *shop) writes() []string {
 	}
 }
 
-// A wire is a way to the cluster that can be cut.
+// A tcpProxy forwards connections to the cluster and can simulate a network outage.
 type wire struct {
 	listener net.Listener
 	to       string
@@ -416,7 +416,7 @@ func (w *wire) join(in net.Conn) {
 	go func() { _, _ = io.Copy(out, in); out.Close() }()
 }
 
-// set cuts the wire, with all that goes over it, or mends it.
+// setDown closes all open connections. While cut is true, new ones are closed too.
 func (w *wire) set(cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -434,8 +434,8 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-// replaceController ends the controller that came with the cluster, and starts another program
-// with the same arguments.
+// replaceController kills the cluster's controller and starts the binary at path with the same
+// arguments.
 func (th *theirs) replaceController(t *testing.T, path string) {
 	t.Helper()
 	for _, p := range th.processes() {

@@ -23,10 +23,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
 )
 
-// laneA is the steps of the service that staged-rollback is about.
+// timedPauseSteps are the canary steps that the drill staged-rollback is written for.
 const laneA = "[{setWeight: 5}, {pause: {duration: 5s}}, {setWeight: 100}]"
 
-// waiting has a pause that only somebody ends, so that each move of the drill writes something.
+// manualPauseSteps have an indefinite pause, so that each move of the drill writes something.
 const waiting = "[{setWeight: 5}, {pause: {}}, {setWeight: 100}]"
 
 func TestAClusterOfSomebodys(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAClusterOfSomebodys(t *testing.T) {
 		steps, cuts := []int{3, 4}, []int{3}
 		if tier.Wide.Wanted() {
 			steps = []int{1, 2, 3, 4, 5, 6, 7, 8}
-			cuts = steps[:7] // the last write puts back what is left
+			cuts = steps[:7] // the last write already restores the Rollout
 		}
 		for _, n := range cuts {
 			t.Run(fmt.Sprintf("the wire is cut after write %d", n), func(t *testing.T) { t.Parallel(); wireCut(t, th, n) })
@@ -50,12 +50,12 @@ func TestAClusterOfSomebodys(t *testing.T) {
 	})
 }
 
-// drill are the arguments that plan and run share.
+// drillArgs returns the arguments that plan and run share.
 func (s *shop) drill(name string) []string {
 	return []string{name, "--rollout", s.namespace + "/checkout"}
 }
 
-// planned shows a drill's plan.
+// planDrill runs `reckon plan` and returns the plan and its hash.
 func (s *shop) planned(name string, flags ...string) (p livedrill.Plan, hash string) {
 	s.t.Helper()
 	c := s.start(slices.Concat([]string{"plan", "-o", "json"}, s.drill(name), flags)...)
@@ -75,7 +75,7 @@ func (s *shop) play(name, hash string, flags ...string) *command {
 	return s.start(slices.Concat([]string{"run", "--results", s.t.TempDir(), "-o", "json", "--plan", hash}, s.drill(name), flags)...)
 }
 
-// trusted grants what a command prints, and trusts the cluster for it.
+// grantAndTrust applies the RBAC objects that a command prints, and trusts the cluster at tier.
 func (s *shop) trusted(tier string, command ...string) {
 	s.t.Helper()
 	s.grant(command...)
@@ -83,7 +83,7 @@ func (s *shop) trusted(tier string, command ...string) {
 	s.start("trust", "-n", s.namespace, "--tier", tier).exits(0)
 }
 
-// verdict is what of a run matters here.
+// verdict holds the fields of the JSON output that these tests check.
 type verdict struct {
 	ExitCode int
 	Runs     []struct {
@@ -129,8 +129,8 @@ func refusals(t *testing.T, th *theirs) {
 	refused(`write script[0] as "update by git"`, drill...)
 }
 
-// interference checks that a change by another client makes a run invalid. It runs behind a proxy
-// whose path contains "/api/", on a Rollout that Argo CD manages.
+// testInterference checks that a change by another client makes a run invalid. It runs behind a
+// proxy whose path contains "/api/", on a Rollout that Argo CD manages.
 func interference(t *testing.T, th *theirs) {
 	s := th.newShop(t, "git", waiting)
 	s.loginThroughProxy("/api/endpoints/1/kubernetes")
@@ -153,8 +153,8 @@ func interference(t *testing.T, th *theirs) {
 	}
 }
 
-// killed: the Rollout is left as the plan said, and clean puts it back, but for what somebody
-// has changed since.
+// testKilled checks that a killed drill leaves the Rollout in the state that the plan announced,
+// and that clean restores everything that another client has not changed since.
 func killed(t *testing.T, th *theirs, after int) {
 	s := th.newShop(t, fmt.Sprintf("killed-%d", after), waiting)
 	s.trusted("template", "plan", "staged-rollback", "--rollout", s.namespace+"/checkout")
@@ -167,7 +167,7 @@ func killed(t *testing.T, th *theirs, after int) {
 	after = s.left(p, found)
 	want := before
 	const theirsNow = `[{"setWeight":40}]`
-	if after == 4 { // the steps are changed by then
+	if after == 4 { // the drill has changed the steps by now
 		ro := s.rollout()
 		patch := []byte(`{"spec":{"strategy":{"canary":{"steps":` + theirsNow + `}}}}`)
 		if err := s.as("kubectl-edit").Patch(t.Context(), ro, client.RawPatch(types.MergePatchType, patch)); err != nil {
@@ -194,8 +194,8 @@ func killed(t *testing.T, th *theirs, after int) {
 	}
 }
 
-// left waits for the rest that the plan announces after the last write, and says which that was:
-// on a slow machine the drill may get further than a test meant it to.
+// awaitPlannedState waits for the state that the plan announces after the latest write, and returns
+// the number of writes. On a slow machine the drill may get further than the test intended.
 func (s *shop) left(p livedrill.Plan, found string) (writes int) {
 	s.t.Helper()
 	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
@@ -206,7 +206,7 @@ func (s *shop) left(p livedrill.Plan, found string) (writes int) {
 	return writes
 }
 
-// isLeft says whether the Rollout rests as a plan has announced.
+// inPlannedState reports whether the Rollout is in the steady state that the plan announced.
 func isLeft(ro *v1alpha1.Rollout, want livedrill.Rest, found string) bool {
 	is := func(hash, named string) bool {
 		return hash == named || hash != found && strings.HasPrefix(named, "new ")
@@ -219,7 +219,8 @@ func isLeft(ro *v1alpha1.Rollout, want livedrill.Rest, found string) bool {
 	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Wanted) && weight == want.Weight && ro.Status.Abort == want.Aborted
 }
 
-// wireCut: a drill that loses its cluster ends, says what is left, and clean does the rest.
+// testConnectionLost checks that a drill that loses its connection exits and reports what remains,
+// and that clean restores it.
 func wireCut(t *testing.T, th *theirs, after int) {
 	s := th.newShop(t, fmt.Sprintf("cut-%d", after), waiting)
 	w := newWire(t, th.admin.Host)
@@ -240,7 +241,7 @@ func wireCut(t *testing.T, th *theirs, after int) {
 	s.expectSpec(before)
 }
 
-// another is a Rollout without a mesh, beside that of the shop.
+// plainRollout is a template for further Rollouts without traffic routing.
 const another = `
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
@@ -254,8 +255,8 @@ spec:
   strategy: {canary: {STRATEGY}}
 `
 
-// controllerManifest stands for the Deployment of Argo Rollouts, whose pods are simulated: the
-// program itself runs beside the cluster.
+// controllerManifest is a placeholder Deployment of Argo Rollouts with simulated pods. The real
+// controller runs as a process outside the cluster.
 const controllerManifest = `
 apiVersion: apps/v1
 kind: Deployment
@@ -267,10 +268,9 @@ spec:
     spec: {containers: [{name: argo-rollouts, image: "quay.io/argoproj/argo-rollouts:v1.8.3"}]}
 `
 
-// TestAnUpgradeOfTheController: of five Rollouts the one with a preferred anti-affinity is
-// deployed anew by it.
+// Of five Rollouts, the upgrade redeploys only the one with a preferred anti-affinity.
 func TestAnUpgradeOfTheController(t *testing.T) {
-	tier.Wide.Need(t) // two more releases are compiled
+	tier.Wide.Need(t) // compiles two more releases
 	th := newTheirs(t, "v1.8.3")
 	next := t.TempDir()
 	th.start("build", "argo-rollouts@v1.9.2", "--into", next).exits(0)

@@ -239,7 +239,7 @@ func TestPlanHashIsTheSameInEveryForm(t *testing.T) {
 	}
 }
 
-// runDir writes a run directory with a recording of the facts.
+// runDir creates a run directory whose recording contains the given records.
 func runDir(t *testing.T, facts ...recording.Fact) string {
 	t.Helper()
 	var file bytes.Buffer

@@ -22,8 +22,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// TestPages holds the pages that are made of the code against it: `make pages` writes
-// them anew.
+// TestPages checks that the generated pages in docs are up to date. `make pages` regenerates them.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*testing.T, io.Writer){
@@ -51,7 +50,7 @@ func commandsPage(_ *testing.T, w io.Writer) {
 			if sub.Name() == "help" || sub.Name() == "completion" || sub.Hidden {
 				continue
 			}
-			if sub.Name() != "cluster" { // on its own it prints its help
+			if sub.Name() != "cluster" { // it only groups subcommands
 				all = append(all, sub)
 			}
 			collect(sub)
@@ -152,7 +151,7 @@ func drillsPage(t *testing.T, w io.Writer) {
 	}
 }
 
-// cellOf is a text in a cell of a Markdown table.
+// escapeCell escapes text for a Markdown table cell.
 func cellOf(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ", "<", "&lt;").Replace(text)
 }

@@ -17,25 +17,25 @@ import (
 
 const patchedVersion = "v1.8.2"
 
-// patch is one decision of the controller, altered.
+// A patch replaces one piece of the controller's source code.
 type patch struct{ file, old, new string }
 
-// The weight of the last step is the rule that a rollback takes while its pods become
-// ready. The patch takes no more than what is there.
+// fairWeight limits the canary weight to the fraction of available pods. The unpatched controller
+// uses the last step's weight while a rollback's pods become ready.
 var fairWeight = patch{
 	file: "rollout/trafficrouting.go",
 	old:  "desiredWeight = *step.SetWeight\n",
 	new:  "desiredWeight = min(*step.SetWeight, 100*c.newRS.Status.AvailableReplicas / *c.rollout.Spec.Replicas)\n",
 }
 
-// A controller that does not do what the model of its release says is found
-// out. The slow one: it compiles a controller unless the cache has it.
+// A controller that deviates from its release's model must break a claim. The test is slow, because
+// it compiles a controller unless one is cached.
 func TestPatchedControllerBreaksClaims(t *testing.T) {
 	t.Parallel()
 	tier.Wide.Need(t)
 	p := newPlace(t)
 	dir := patched(t, fairWeight)
-	// Slow enough for a pass of the controller between the two pods.
+	// The ramp is slow enough for the controller to reconcile between the two pods.
 	cmd := p.run(small("--set", "ramp=3s", "--version", "argo-rollouts="+dir+"@"+patchedVersion)...)
 	cmd.exits(1)
 	v := wantVerdict(t, p.runDirs()[0], judge.Fail)
@@ -60,8 +60,8 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// Forks are what a gate is for: it names the scenario that tells each of them from
-// its release, as something that no model predicts, and no other.
+// For each fork, a gate must report an unpredicted change in exactly the scenario that the patch
+// affects.
 func TestGateFindsPatchedControllers(t *testing.T) {
 	t.Parallel()
 	tier.Wide.Need(t)
@@ -115,8 +115,8 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// A version that ends as it starts is what an upgrade is asked about: a claim breaks,
-// and the run counts.
+// A controller that crashes on start during an upgrade breaks a claim. It does not make the run
+// invalid.
 func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 	t.Parallel()
 	tier.Wide.Need(t)
@@ -141,7 +141,7 @@ func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// patched copies the sources of the release and alters one decision.
+// patchedSources copies the release's sources, applies the patch, and returns the directory.
 func patched(t *testing.T, alter patch) string {
 	t.Helper()
 	const module = "github.com/argoproj/argo-rollouts"

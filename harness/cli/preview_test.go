@@ -16,7 +16,7 @@ func TestFewCellsAreAnsweredWhileTheirComponentsAreGot(t *testing.T) {
 	for name, c := range map[string]struct {
 		drill string
 		quiet bool
-		want  []string // none: nothing is said
+		want  []string // empty: expect no output
 	}{
 		"the default drill":      {"default", false, []string{"\nweights ", "\nfloor ", "the runs wait for etcd v"}},
 		"many cells":             {"rollback-versions", false, nil},

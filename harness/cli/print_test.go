@@ -80,7 +80,7 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 	t.Parallel()
 	aborted := &engine.AbortError{Cause: errors.New("interrupt signal received")}
 	results := []suite.Result{
-		{Cell: plan.Cell{Name: "a"}, Repetition: 2, Err: aborted, Outcome: &engine.Outcome{}}, // was under way
+		{Cell: plan.Cell{Name: "a"}, Repetition: 2, Err: aborted, Outcome: &engine.Outcome{}}, // had already started
 		{Cell: plan.Cell{Name: "b"}, Err: aborted}, {Cell: plan.Cell{Name: "c"}, Err: aborted},
 	}
 	var said strings.Builder

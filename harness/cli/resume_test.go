@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// done begins a campaign of the rollback on every version and gives it the runs of the
-// committed baselines, as if it had come to its end. It returns the directory of results.
+// completedCampaign creates a finished campaign of rollback-versions from the committed baselines.
+// It returns the results directory.
 func done(t *testing.T, change func(m *campaign.Manifest)) string {
 	t.Helper()
 	const drill = "rollback-versions"
@@ -27,7 +27,7 @@ func done(t *testing.T, change func(m *campaign.Manifest)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The baselines are from a time when the drill ran on this version. Resuming must keep it.
+	// The baselines were recorded when this was the default version. Resuming must keep it.
 	p, err := plan.New(d, plan.Overrides{DefaultKubernetes: "v1.37.2"})
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func done(t *testing.T, change func(m *campaign.Manifest)) string {
 	return finished(t, m)
 }
 
-// finished gives every cell of a campaign its run of the committed baselines.
+// campaignFromBaselines saves a campaign and copies in the committed baseline run of each cell.
 func finished(t *testing.T, m campaign.Manifest) string {
 	t.Helper()
 	results := t.TempDir()
@@ -126,7 +126,7 @@ func TestWhatCannotBeResumedIsRefusedInOneLine(t *testing.T) {
 	}
 }
 
-// altered changes one verdict, as another model would have.
+// withChangedVerdict changes one stored verdict, as if another model had produced it.
 func altered(t *testing.T, results string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(results, "runs", "*", engine.VerdictFile))

@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
-// An interrupt ends the command with everything taken down, whatever it is at.
+// An interrupt in any phase must end the command and remove everything that it created.
 func TestInterruptLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -52,7 +52,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 					args[i] = t.TempDir()
 				}
 			}
-			if c.at != ": removing the cluster" { // nor does it end by itself on a machine that is slow to interrupt it
+			if c.at != ": removing the cluster" { // keep the run from finishing before a slow machine delivers the signal
 				args = append(args, "--set", "quiet=10m")
 			}
 			cmd := p.run(small(args...)...)
@@ -70,7 +70,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 	}
 }
 
-// Whoever reads the progress may go away: the run goes on to its end.
+// The run must finish even if the reader of standard error closes the pipe.
 func TestProgressThatNobodyReads(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -85,7 +85,7 @@ func TestProgressThatNobodyReads(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// A killed reckon takes its processes along; the directory is for clean.
+// When reckon is killed, its child processes die too. `reckon clean` removes the directory.
 func TestKillIsCleanedUp(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -135,7 +135,7 @@ func TestKillIsCleanedUp(t *testing.T) {
 	}
 }
 
-// A controller that somebody kills makes the run invalid, never green.
+// If the controller is killed, the run must be invalid and never pass.
 func TestKilledControllerIsInvalid(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -161,7 +161,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// A full disk makes the run invalid and says so.
+// A full disk makes the run invalid and is reported as the cause.
 func TestFullDiskIsInvalid(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -185,7 +185,7 @@ func TestFullDiskIsInvalid(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// Two commands at the same instant share results and nothing else.
+// Two concurrent commands share only the results directory.
 func TestTwoCommandsSideBySide(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -231,7 +231,7 @@ func wantVerdict(t *testing.T, dir string, want judge.Outcome) judge.Verdict {
 // listening matches a socket in state LISTEN in /proc/net/tcp and tcp6: address, inode.
 var listening = regexp.MustCompile(`(?m)^ *\d+: ([0-9A-F]+):[0-9A-F]{4} [0-9A-F]+:[0-9A-F]{4} 0A (?:\S+ +){5}(\d+)`)
 
-// loopbacks are 127.0.0.1 and ::1, and 127.0.0.1 in a socket of both kinds, as the kernel writes them.
+// loopbacks are 127.0.0.1, ::1 and the IPv4-mapped 127.0.0.1, in the format of /proc/net/tcp.
 var loopbacks = []string{"0100007F", "00000000000000000000000001000000", "0000000000000000FFFF00000100007F"}
 
 func wantLoopback(t *testing.T, p *place) {
@@ -267,7 +267,7 @@ func wantLoopback(t *testing.T, p *place) {
 	}
 }
 
-// wantRefusal asks without a certificate.
+// expectUnauthorized checks that a request without a client certificate is rejected.
 func wantRefusal(t *testing.T, url string) {
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
 	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, url, nil)
@@ -297,7 +297,7 @@ func wantPrivate(t *testing.T, p *place) {
 	}
 }
 
-// drill writes a drill file with four cells, quick ones.
+// quickDrill writes a drill file with four short cells.
 func drill(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "drill.yaml")
@@ -388,8 +388,8 @@ func TestRepetitions(t *testing.T) {
 	p.nothingLeft(nil)
 }
 
-// A campaign that is interrupted or killed in the middle goes on where it was: what
-// passed is not run again, and in the end all of it is reported.
+// An interrupted or killed campaign resumes where it stopped. Passed runs are not repeated, and the
+// final report covers all runs.
 func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -404,7 +404,8 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 			t.Parallel()
 			c.tier.Need(t)
 			p := newPlace(t)
-			first := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2") // no other release is built by then
+			// the filter avoids building a second release
+			first := p.run(drill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2")
 			first.await("2 of 4  AS PREDICTED")
 			first.await(": deploy v1")
 			first.signal(c.signal)
@@ -431,7 +432,7 @@ func TestAnInterruptedCampaignGoesOn(t *testing.T) {
 	}
 }
 
-// Of two commands that resume a campaign at the same time the second is refused.
+// If two commands resume the same campaign concurrently, the second is refused.
 func TestACampaignIsResumedByOne(t *testing.T) {
 	tier.Wide.Need(t)
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// sticky is an abort that stands still since v1.9.
+// stuckAbortArgs returns the search arguments for a Rollout whose abort gets stuck from v1.9 on.
 func sticky(more ...string) []string {
 	return append([]string{"search", "--set", "dynamicStableScale=true", "--set", "steps=[20, 50, 80, pause forever]"}, more...)
 }
@@ -51,7 +51,7 @@ func TestNothingFoundOnAnUnreadReleaseIsNoProof(t *testing.T) {
 	}
 }
 
-// TestADrillOfWhatWasFoundPlaysIt, from wherever it stands.
+// The drill file that a search writes must reproduce the faults from any directory.
 func TestADrillOfWhatWasFoundPlaysIt(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "found.yaml")

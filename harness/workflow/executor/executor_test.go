@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// three is a plan of three cells with three runs each.
+// threeCellPlan returns a plan of three cells with three runs each.
 func three() *plan.Plan {
 	p := &plan.Plan{Drill: "three", Parallel: 2}
 	for _, name := range []string{"a", "b", "c"} {
@@ -42,7 +42,7 @@ func TestTheRestOfACampaignIsWhatIsLeftOfIt(t *testing.T) {
 	}
 }
 
-// ran is a run of this command.
+// newResult returns the result of a run of the current command.
 func ran(cell string, repetition int, o judge.Outcome, err error) suite.Result {
 	return suite.Result{Cell: plan.Cell{Name: cell}, Repetition: repetition, Err: err, Outcome: &engine.Outcome{Run: report.Run{Verdict: judge.Verdict{Outcome: o}}}}
 }

@@ -17,10 +17,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// noon is the time at which a test's command begins, in the zone of its clock.
+// noon is the start time of the fake clock.
 var noon = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
-// watched is the progress of a campaign of runs that are said to take 10 s each.
+// newTestTracker returns a Tracker for a campaign whose runs are estimated at 10 s each.
 func watched(terminal bool, all, left, parallel int) (*Tracker, *clocktesting.FakeClock, *strings.Builder) {
 	out, clock := &strings.Builder{}, clocktesting.NewFakeClock(noon)
 	p := &Tracker{Printer: &Printer{out: out, terminal: terminal, clock: clock, start: noon, last: map[string]buildMark{}}}
@@ -139,7 +139,7 @@ func TestQuietIsQuiet(t *testing.T) {
 	}
 }
 
-// screenOf plays what was written to a terminal: its lines at the end.
+// screenOf returns the lines that a terminal shows after it has received written.
 func screenOf(written string) []string {
 	lines := strings.Split(written, "\n")
 	for i, line := range lines {

@@ -16,8 +16,7 @@ import (
 	"reckon.dev/reckon/results"
 )
 
-// TestGatesFindTheSameRecordingsWithoutACheckout: the program carries each recording that
-// a gate compares with where no drill is named.
+// The binary must embed every recording that a gate with the default drill needs.
 func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 	t.Parallel()
 	for _, f := range []Gate{
@@ -32,7 +31,7 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := runsOfCells(t, filepath.Join("../../..", results.Baselines), p.old)
-			// Below this package there is no such directory.
+			// This relative path does not exist here, so the embedded recordings are used.
 			if got := runsOfCells(t, results.Baselines, p.old); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("carried:\n%s\nin a checkout:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
@@ -95,7 +94,7 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 	}
 }
 
-// runsOfCells are the runs in a directory that are of cells of a plan.
+// runsOfCells returns the IDs of the runs in dir that match a cell of p.
 func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 	t.Helper()
 	dirs, err := lookup.RunDirs(dir)
