@@ -33,7 +33,7 @@ var sample = []Fact{
 	{T: 14, Late: &Late{Sampler: FleetSampler, ByNS: 3, AtNS: 13}},
 }
 
-// written is a whole recording of the facts.
+// written returns a complete recording of the records.
 func written(t testing.TB, facts ...Fact) []byte {
 	t.Helper()
 	var file bytes.Buffer
@@ -52,7 +52,7 @@ func written(t testing.TB, facts ...Fact) []byte {
 	return file.Bytes()
 }
 
-// read reads until the first error, io.EOF for a whole recording.
+// read reads records until the first error, which is io.EOF for a complete recording.
 func read(file []byte) ([]Fact, *Trailer, error) {
 	r, err := NewReader(bytes.NewReader(file))
 	if err != nil {
@@ -149,7 +149,7 @@ func TestADamagedFileIsRefusedAtEveryByte(t *testing.T) {
 	}
 }
 
-// edit changes the text inside the compression.
+// edit decompresses a recording, applies change and compresses it again.
 func edit(t *testing.T, file []byte, change func(text []byte) []byte) []byte {
 	t.Helper()
 	dec, err := zstd.NewReader(nil)
@@ -239,7 +239,7 @@ func TestWhatIsNoRecordingIsRefused(t *testing.T) {
 	}
 }
 
-// failing takes some bytes and then has no more room.
+// failing is a writer that runs out of space after room bytes.
 type failing struct{ room int }
 
 var errFull = errors.New("no space left on device")
@@ -325,7 +325,7 @@ func TestNoGoroutineIsLeftWhereverReadingEnds(t *testing.T) {
 	}
 }
 
-// FuzzReader: no file makes the reader panic or run on for ever.
+// FuzzReader checks that no input makes the reader panic or hang.
 func FuzzReader(f *testing.F) {
 	f.Add(written(f, sample...))
 	f.Add([]byte(nil))
@@ -337,8 +337,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// FuzzFacts: lines that are not what the writer writes are read as
-// encoding/json reads them, or refused.
+// FuzzFacts checks that the fast path agrees with encoding/json on every line that it accepts.
 func FuzzFacts(f *testing.F) {
 	for _, fact := range sample {
 		text, err := json.Marshal(fact)

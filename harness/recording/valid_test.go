@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzValid: valid and json.Valid are one.
+// FuzzValid checks that isValidJSON agrees with json.Valid.
 func FuzzValid(f *testing.F) {
 	for _, text := range []string{
 		``, ` `, `{}`, ` [ ] `, `{"a":[1,-2.5e+3,{"b":null}],"c":"\u00e9\n\"","d":true,"e":false}`,

@@ -16,7 +16,7 @@ func (s *script) fleet() *script {
 	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Fleet: FleetSettings{Proxies: 2, Cohort: "c"}}})
 }
 
-// interval is the seq-th, of 100 ms, with events in its middle unless they have times.
+// interval appends the 100 ms batch number seq. Events without a time are placed in its middle.
 func (s *script) interval(seq int64, events ...recording.Connection) *script {
 	c := &Connections{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), Events: events}
 	for i := range c.Events {
@@ -31,12 +31,12 @@ func (s *script) fleetEnd(totals FleetTotals) *script {
 	return s.add(Line{End: &End{AtNS: at(1000 + 100*totals.Intervals), Fleet: totals}})
 }
 
-// one is an event of proxy p, after how many ms of its connection.
+// proxyEvent returns an event of proxy "p" with the given connection age.
 func one(event recording.ConnectionEvent, replica string, ageMS int64) recording.Connection {
 	return recording.Connection{Event: event, Proxy: "p", Replica: replica, AgeNS: ageMS * ms}
 }
 
-// life has all that can happen to a proxy, in six intervals.
+// fullLifecycle returns six batches that cover every event type of a proxy.
 func life() *script {
 	return new(script).fleet().
 		interval(0, one(recording.Begun, "", 0), one(recording.Rejected, "b", 0)).interval(1, one(recording.Connected, "a", 0)).
@@ -188,7 +188,7 @@ func TestAResumedLogOfAFleetIsReadOn(t *testing.T) {
 	}
 }
 
-// wholeFleet checks what the facts of a fleet's record have in common.
+// checkConnectionRecords checks that each proxy's events are in a possible order.
 func wholeFleet(facts []recording.Fact) error {
 	since := map[string]time.Duration{}
 	for _, f := range facts {

@@ -23,7 +23,7 @@ const ms = int64(time.Millisecond)
 
 func at(offsetMS int64) int64 { return testBase.UnixNano() + offsetMS*ms }
 
-// script is a client that answers ten requests per bin of 100 ms.
+// outputBuilder builds the output of a client that sends ten requests per 100 ms bin.
 type script struct {
 	lines []Line
 }
@@ -59,7 +59,7 @@ func (s *script) end(bins int64) *script {
 	return s.add(Line{End: &End{AtNS: at(1000 + 100*bins), Bins: bins, Due: 10 * bins, Answered: 7 * bins, Failed: 3 * bins}})
 }
 
-// log is what the pod's log holds, from line number from on.
+// log returns the output starting at line number from.
 func (s *script) log(from int) string {
 	var out bytes.Buffer
 	for _, l := range s.lines[from:] {
@@ -72,7 +72,7 @@ func (s *script) log(from int) string {
 	return out.String()
 }
 
-// tapRig is a Tap whose clock stands at an offset from the base.
+// readerRig is an OutputReader with a fake clock, set as an offset from the base.
 type tapRig struct {
 	*Tap
 	nowMS int64
@@ -128,7 +128,7 @@ func TestAResumedLogIsReadOn(t *testing.T) {
 	for from := range s.lines {
 		for cut := range len(whole) {
 			if strings.Count(whole[:cut], "\n") < from {
-				continue // resumed too late: another test
+				continue // lines would be missing, which another test covers
 			}
 			r := newTapRig(1400)
 			r.read(t, whole[:cut])
@@ -232,7 +232,7 @@ func TestClocksThatDisagreeAreFound(t *testing.T) {
 	}
 }
 
-// onRead is an empty reader that does something.
+// onRead is an empty reader that calls a function when read.
 type onRead func()
 
 func (f onRead) Read([]byte) (int, error) {
@@ -298,7 +298,7 @@ func TestAReaderThatFailsIsNotABrokenRecord(t *testing.T) {
 	}
 }
 
-// FuzzTap: whatever a log holds, facts are of a whole record.
+// FuzzTap checks that any input yields only consistent records.
 func FuzzTap(f *testing.F) {
 	s := new(script).stream(Stream{AtNS: at(0), Up: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
 		stream(Stream{AtNS: at(1100)}).stream(Stream{AtNS: at(1150), Up: true}).bin(1).end(2)
@@ -320,7 +320,7 @@ func FuzzTap(f *testing.F) {
 	})
 }
 
-// whole checks what the facts of a record have in common.
+// checkTrafficRecords checks that bins are contiguous and their counts add up.
 func whole(facts []recording.Fact) error {
 	var last *recording.Traffic
 	for _, f := range facts {

@@ -27,9 +27,8 @@ var (
 	virtualServices = schema.GroupVersionResource{Group: "networking.istio.io", Version: "v1", Resource: "virtualservices"}
 )
 
-// BenchmarkRecorder measures facts a second from the bytes of watches to the
-// compressed file, all in this process: a third each of replica sets, pods
-// (trimmed) and virtual services, 500 objects of each.
+// BenchmarkRecorder measures records per second from watch bytes to compressed file, in process.
+// The events are split evenly over 500 ReplicaSets, 500 trimmed pods and 500 VirtualServices.
 func BenchmarkRecorder(b *testing.B) {
 	const events = 200_000
 	var wall, cpu, heap, size measure.Numbers
@@ -82,8 +81,8 @@ func recordCanned(b *testing.B, transport *cannedTransport, file io.Writer) time
 	return took
 }
 
-// BenchmarkDecode compares the recorder's way from a watch line to a trimmed
-// body with the usual one through maps, in turns.
+// BenchmarkDecode compares the recorder's trimming of a watch event with decoding it as
+// Unstructured, in alternating rounds.
 func BenchmarkDecode(b *testing.B) {
 	const rounds, lines = 9, 2000
 	line := []byte(eventLine("MODIFIED", replicaSetBody(1, 1234)))
@@ -128,7 +127,7 @@ func throughMaps(line []byte) error {
 	return err
 }
 
-// recordingOf writes n facts of the three kinds.
+// recordingOf returns a recording of n objects of the three kinds.
 func recordingOf(b *testing.B, n int) []byte {
 	b.Helper()
 	var file bytes.Buffer
@@ -161,7 +160,7 @@ func recordingOf(b *testing.B, n int) []byte {
 	return file.Bytes()
 }
 
-// BenchmarkReader reads facts and does nothing with them.
+// BenchmarkReader reads records and discards them.
 func BenchmarkReader(b *testing.B) {
 	benchmarkRead(b, func(r *recording.Reader) error {
 		for {
@@ -193,8 +192,8 @@ func BenchmarkSeriesRead(b *testing.B) {
 	})
 }
 
-// benchmarkRead measures uncompressed bytes a second, and a second of processor
-// time, over a recording of some 60 MB.
+// benchmarkRead measures uncompressed MB per wall-clock second and per CPU second on a recording of
+// about 60 MB.
 func benchmarkRead(b *testing.B, read func(*recording.Reader) error) {
 	const rounds, facts = 5, 45_000
 	file := recordingOf(b, facts)
@@ -222,7 +221,7 @@ func benchmarkRead(b *testing.B, read func(*recording.Reader) error) {
 	heap.Report(b, "heap_MB")
 }
 
-// cannedTransport answers lists with nothing and watches with n events.
+// cannedTransport serves empty lists and a total of n watch events.
 type cannedTransport struct {
 	events int64
 	left   atomic.Int64
@@ -258,8 +257,8 @@ func (t *cannedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: 200, Header: http.Header{}, Body: body, Request: req}, nil
 }
 
-// cannedStream repeats its lines, whole ones, until the transport has no more
-// events to give; then it blocks like a quiet watch.
+// cannedStream repeats its lines until the transport's events are used up, then blocks like an idle
+// watch.
 type cannedStream struct {
 	t    *cannedTransport
 	ctx  context.Context

@@ -116,7 +116,7 @@ func TestAGeneratedNameIsThatOfTheAnswer(t *testing.T) {
 	}
 }
 
-// A refusal is kept whole, and is one whatever code it comes with.
+// A Failure status is recorded in full, regardless of the HTTP status code.
 func TestAFailureIsKept(t *testing.T) {
 	const refusal = `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"no","code":500}`
 	for _, c := range []struct {

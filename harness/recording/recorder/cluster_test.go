@@ -29,7 +29,7 @@ import (
 
 const writers = 16
 
-// realServer is the API server of a cluster of its own.
+// realServer starts an embedded cluster and returns its client configuration.
 func realServer(tb testing.TB) *rest.Config {
 	tb.Helper()
 	dir := tier.Binaries(tb)
@@ -47,8 +47,7 @@ func realServer(tb testing.TB) *rest.Config {
 	return cfg
 }
 
-// TestCutWatchesLoseNothing writes to a real API server while the recorder's
-// connection is cut twice a second.
+// This test writes to a real API server while the recorder's connection is broken twice a second.
 func TestCutWatchesLoseNothing(t *testing.T) {
 	cfg := realServer(t)
 	cutter := &cutter{}
@@ -86,7 +85,7 @@ func BenchmarkRealServer(b *testing.B) {
 	}
 	measure.HideTime(b)
 	rate.Report(b, "writes/s")
-	heap.Report(b, "heap_MB") // with the clients that write
+	heap.Report(b, "heap_MB") // includes the writing clients
 }
 
 type recordedWrites struct {
@@ -95,8 +94,8 @@ type recordedWrites struct {
 	heapMB float64
 }
 
-// recordWrites writes for a time through one configuration while recording
-// through another, and checks that no version is missing.
+// recordWrites writes through one client configuration while recording through another, and checks
+// that no version is missing.
 func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duration) recordedWrites {
 	tb.Helper()
 	ctx := await.Context(tb)
@@ -154,7 +153,7 @@ func missingVersions(got facts, written map[uint64]bool) int {
 	return missing
 }
 
-// cutter breaks the connections that it made.
+// connBreaker dials connections and closes them periodically.
 type cutter struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -170,8 +169,8 @@ func (c *cutter) dial(ctx context.Context, network, address string) (net.Conn, e
 	return conn, err
 }
 
-// run cuts twice a second until it is stopped, and for a period at most: the
-// recorder must be able to catch up at the end.
+// run closes all connections twice a second. It ends on stop or after period, so that the recorder
+// can catch up.
 func (c *cutter) run(stop <-chan struct{}, period time.Duration) {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()

@@ -16,10 +16,9 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// fakeAPI serves list and watch of config maps (and other core resources that
-// it is told of) with the semantics of an API server: one version counter, a
-// history to resume from, bookmarks, 410 for what was forgotten. It can drop
-// connections, go down and come back at the same address.
+// fakeAPI serves list and watch for ConfigMaps with API server semantics: one resourceVersion
+// counter, a history to resume from, bookmarks, and 410 for compacted versions. It can drop
+// connections, and stop and restart at the same address.
 type fakeAPI struct {
 	t    testing.TB
 	addr string
@@ -35,7 +34,7 @@ type fakeAPI struct {
 	epoch     int           // watches of an older epoch end
 	ending    fakeEnding    // how they end
 	watches   int           // established so far
-	refuse    int           // status of every answer, 0 for none
+	refuse    int           // if not 0, the status of every response
 }
 
 type fakeEvent struct {
@@ -47,7 +46,7 @@ type fakeEnding int
 
 const (
 	cutOff    fakeEnding = iota // the connection breaks
-	endOfData                   // the server ends the answer in order
+	endOfData                   // the server ends the response cleanly
 	gone                        // the server sends an error event with 410
 )
 
@@ -109,7 +108,7 @@ func (f *fakeAPI) end(how fakeEnding) {
 	f.notify()
 }
 
-// forget makes it impossible to resume at any version up to now.
+// compact discards the history, so that no watch can resume at a version up to now.
 func (f *fakeAPI) forget() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -259,7 +258,7 @@ func finish(w http.ResponseWriter, how fakeEnding) {
 	}
 }
 
-// write answers a write of a config map as the API server would.
+// write handles a ConfigMap write as the API server would.
 func (f *fakeAPI) write(w http.ResponseWriter, req *http.Request) {
 	var body struct{ Metadata struct{ Name string } }
 	if err := json.NewDecoder(req.Body).Decode(&body); err != nil || body.Metadata.Name == "bad" {

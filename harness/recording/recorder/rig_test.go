@@ -100,7 +100,7 @@ func readFacts(t testing.TB, file []byte) facts {
 	}
 }
 
-// versions are the versions of the recorded changes of that kind, in order.
+// versions returns the resourceVersions of the records with the given change types, in order.
 func (f facts) versions(changes ...recording.Change) (out []int) {
 	for _, fact := range f {
 		for _, c := range changes {
@@ -139,7 +139,7 @@ func (f facts) onlyGap(t *testing.T) recording.Gap {
 	return f.gaps()[0]
 }
 
-// eventually waits for a state of the fake that nothing announces.
+// eventually polls until condition is true.
 func eventually(ctx context.Context, t testing.TB, condition func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// sampled runs one sampler, in the bubble's time, for so long.
+// sampled runs a sampler for d of synctest's fake time and returns the records.
 func sampled(t *testing.T, s Sampler, d time.Duration) facts {
 	t.Helper()
 	file := &buffer{}

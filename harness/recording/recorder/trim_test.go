@@ -106,7 +106,7 @@ func TestEventsAreReadHoweverTheyAreSpaced(t *testing.T) {
 	}
 }
 
-// reference trims by way of maps.
+// reference is a simple map-based implementation of TrimObject.
 func reference(object []byte) any {
 	var o map[string]any
 	if json.Unmarshal(object, &o) != nil || o == nil {
@@ -121,8 +121,8 @@ func reference(object []byte) any {
 	return o
 }
 
-// FuzzTrim: for every JSON object the result is JSON and means what the way
-// through maps gives; for anything else there is no panic.
+// FuzzTrim checks that trimming a JSON object matches reference, and that other input causes no
+// panic.
 func FuzzTrim(f *testing.F) {
 	f.Add([]byte(replicaSetBody(1, 2)))
 	f.Add([]byte(podBody(1, 2)))

@@ -135,7 +135,7 @@ func TestALossyGapBeginsAtTheLastSignOfLife(t *testing.T) {
 	g.api.down()
 	g.api.forget()
 	g.api.up()
-	g.api.awaitWatches(g.ctx, 2) // nothing changed meanwhile: a Sync alone does not wait for the cut to be noticed
+	g.api.awaitWatches(g.ctx, 2) // without changes, Sync would return before the disconnect is noticed
 	if gap := g.finish().onlyGap(t); gap.Lossless || gap.FromNS < before || gap.FromNS > after {
 		t.Errorf("gap %+v, want it to begin with the Sync from %d to %d", gap, before, after)
 	}
@@ -224,7 +224,7 @@ func TestBookmarksMoveTheVersionAndAreNotRecorded(t *testing.T) {
 	g := startedRig(t)
 	last := g.api.bookmark()
 	eventually(g.ctx, t, func() bool { return int(g.watches[0].live.version()) == last })
-	// Everything before the bookmark is forgotten, and yet the watch resumes.
+	// The watch resumes even though everything before the bookmark is compacted.
 	g.api.mu.Lock()
 	g.api.forgotten = last
 	g.api.mu.Unlock()
@@ -278,7 +278,7 @@ func TestTheEndOfTheContextEndsTheWatches(t *testing.T) {
 	if !errors.Is(err, ErrStopped) {
 		t.Errorf("Wait: %v", err)
 	}
-	g.StepBegin("tear-down") // still taken
+	g.StepBegin("tear-down") // still recorded
 	if got := g.close(); len(got) != 1 || got[0].Step == nil {
 		t.Errorf("facts %+v, want the step alone and no gap", got)
 	}

@@ -13,12 +13,11 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/measure"
 )
 
-// slowest is how many MB of a recording must at least be read in a second of
-// processor time.
+// slowest is the minimum acceptable read speed, in MB per CPU second.
 const slowest = 50
 
-// BenchmarkSums reads the totals of a recording in which 1,000 pods are replaced
-// by 1,000 others: what lives, is ready and leaves, of each version.
+// BenchmarkSums counts the live, ready and terminating pods of each version in a recording that
+// replaces 1,000 pods.
 func BenchmarkSums(b *testing.B) {
 	const rounds = 5
 	file := podRecording(b, 1000)
@@ -60,12 +59,12 @@ func BenchmarkSums(b *testing.B) {
 	wall.Report(b, "MB/s")
 	cpu.Report(b, "MB/cpu-s")
 	heap.Report(b, "heap_MB")
-	if best := slices.Max(cpu); best < slowest { // the round that others disturbed least
+	if best := slices.Max(cpu); best < slowest { // the round with the least interference
 		b.Errorf("%.3g MB in a second of processor time at best, expected at least %d", best, slowest)
 	}
 }
 
-// podRecording is a recording of n pods that become ready, and then are replaced.
+// podRecording returns a recording of n pods that become ready and are then replaced.
 func podRecording(b *testing.B, n int) []byte {
 	b.Helper()
 	var file bytes.Buffer
@@ -106,7 +105,7 @@ func podRecording(b *testing.B, n int) []byte {
 	return file.Bytes()
 }
 
-// podBody is a pod as it is recorded.
+// podBody returns a trimmed pod, as the recorder stores it.
 func podBody(name, version, phase, ready, deletion string, rv uint64) json.RawMessage {
 	condition := func(kind, status string) string {
 		return fmt.Sprintf(`{"type":%q,"status":%q,"lastProbeTime":null,"lastTransitionTime":"2026-01-02T03:04:05Z"}`, kind, status)

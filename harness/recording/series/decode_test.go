@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// same holds a decoder against encoding/json.
+// same checks that the decoder and encoding/json give the same result for text.
 func same(t rapid.TB, d *decoder, text []byte) {
 	t.Helper()
 	var got, want View
@@ -21,7 +21,6 @@ func same(t rapid.TB, d *decoder, text []byte) {
 	}
 }
 
-// TestEveryFieldOfAViewIsDecoded: whatever a view may hold.
 func TestEveryFieldOfAViewIsDecoded(t *testing.T) {
 	t.Parallel()
 	views := rapid.MakeCustom[View](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
@@ -37,7 +36,7 @@ func TestEveryFieldOfAViewIsDecoded(t *testing.T) {
 	})
 }
 
-// FuzzDecode: whatever JSON may hold.
+// FuzzDecode compares the decoder with encoding/json on arbitrary valid JSON.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{
 		`{"metadata":{"name":"a","namespace":"n","labels":{"a":"b","c":"\u00e9"},"annotations":{},"deletionTimestamp":null},"spec":{"replicas":2,"selector":{"a":["}"]}},"data":{"x":[{"y":"]\\"}]}}`,

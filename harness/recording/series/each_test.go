@@ -22,7 +22,7 @@ func TestEachObjectHasASeriesOfItsOwn(t *testing.T) {
 		object(3, replicaSets, "b", 3, 3, 1), // the same size
 		object(4, replicaSets, "other", 4, 1, 0),
 		object(5, rollouts, "b", 5, 9, 0),
-		changed(object(6, replicaSets, "b", 3, 3, 1), recording.Listed), // listed anew
+		changed(object(6, replicaSets, "b", 3, 3, 1), recording.Listed), // relisted
 		changed(object(7, replicaSets, "b", 7, 3, 1), recording.Deleted),
 	)
 	for name, want := range map[string]string{"size/n/a": "5 ", "size/n/b": "3 -1 ", "writes/n/a": "5 ", "writes/n/b": "3 3 ", "size": "", "writes": ""} {

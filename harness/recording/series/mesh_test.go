@@ -281,10 +281,10 @@ func TestFleetDefinitionsThatDoNotFitAreRefused(t *testing.T) {
 	}
 }
 
-// history draws what happens to a few proxies and replicas, all of it possible.
+// history generates a random, consistent history of a few proxies and replicas.
 func history(t *rapid.T) (f *recordingtest.Fleet, end time.Duration) {
 	f = recordingtest.NewFleet()
-	state := map[string]string{} // of each proxy: there, open
+	state := map[string]string{} // by proxy: there, open or left
 	replicas := []string{"i0", "i1", "i2", ""}
 	for range rapid.IntRange(1, 60).Draw(t, "events") {
 		end += rapid.SampledFrom([]time.Duration{0, 1, 300 * time.Millisecond, time.Second}).Draw(t, "pause")
@@ -314,9 +314,8 @@ func history(t *rapid.T) (f *recordingtest.Fleet, end time.Duration) {
 	return f, end + rapid.SampledFrom([]time.Duration{1, time.Second}).Draw(t, "rest")
 }
 
-// TestSeriesOfAFleetCountEveryConnectionOnce: at any time the connections to all
-// replicas, known and unknown, are those that lives say are open, absences are the
-// other proxies, and counts of seconds and of windows are those of the events.
+// At any time, the mesh series must match a direct count of the open connections, the disconnected
+// proxies and the recent events.
 func TestSeriesOfAFleetCountEveryConnectionOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -328,7 +327,7 @@ func TestSeriesOfAFleetCountEveryConnectionOnce(t *testing.T) {
 		if len(set.GapsOf([]string{recording.Connections}, series.Interval{To: end})) > 0 {
 			rt.Fatalf("gaps %v", set.Gaps)
 		}
-		at := time.Duration(rapid.Int64Range(0, int64(end)-1).Draw(rt, "at")) // before what lasts to the end is over
+		at := time.Duration(rapid.Int64Range(0, int64(end)-1).Draw(rt, "at")) // before the end, where open intervals are closed
 		if set.Fleet == nil {
 			return
 		}
@@ -377,7 +376,7 @@ func same(rt *rapid.T, what string, got, want float64) {
 	}
 }
 
-// lives counts what is open, absent and Ready at an instant.
+// lives returns the open connections, disconnected proxies and Ready replicas at one instant.
 func lives(f *series.Fleet, at time.Duration) (open map[string]int, absent int, ready map[string]bool) {
 	open, ready = map[string]int{}, map[string]bool{}
 	for _, c := range f.Connections {
@@ -400,7 +399,7 @@ func lives(f *series.Fleet, at time.Duration) (open map[string]int, absent int, 
 	return open, absent, ready
 }
 
-// cov is the textbook's.
+// cov is the textbook formula for the coefficient of variation, in percent.
 func cov(loads []float64) float64 {
 	var sum, squares float64
 	for _, x := range loads {
@@ -413,7 +412,7 @@ func cov(loads []float64) float64 {
 	return 100 * math.Sqrt(squares/float64(len(loads))) / mean
 }
 
-// connects counts connections made after a time and up to another.
+// connects counts the connections made in (after, upTo].
 func connects(facts []recording.Fact, after, upTo time.Duration) int {
 	n := 0
 	for _, f := range facts {

@@ -19,7 +19,7 @@ var propertyDefs = []series.Definition{
 	{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"}, Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
 }
 
-// writes draws a history of the store: for each resource, its versions in order.
+// writes generates a random write history: each resource's versions, in order.
 func writes(t *rapid.T) map[string][]recording.Fact {
 	out := map[string][]recording.Fact{}
 	for i := range rapid.IntRange(1, 30).Draw(t, "writes") {
@@ -29,8 +29,8 @@ func writes(t *rapid.T) map[string][]recording.Fact {
 	return out
 }
 
-// receive draws an order in which the watches deliver a history: each in its
-// own order, one with another as it comes. It returns the end in milliseconds.
+// receive generates a random interleaving of the resources' watches. It returns the records and the
+// end time in milliseconds.
 func receive(t *rapid.T, history map[string][]recording.Fact) (facts []recording.Fact, endMS int) {
 	next := map[string]int{}
 	for {
@@ -71,7 +71,7 @@ func TestJoinCoversTheWindowExactly(t *testing.T) {
 		if len(states) == 0 {
 			return
 		}
-		known := in.From // when the last of the series became known
+		known := in.From // when all series have a value
 		for _, name := range asked {
 			s, err := set.Get(name)
 			if err != nil {
@@ -122,8 +122,8 @@ func TestStoreOrderIsIndependentOfReceipts(t *testing.T) {
 				}
 				got = append(got, text)
 			}
-			// States that ended where the interval begins are dropped, however
-			// many there were: what remains is a tail of the same walk.
+			// States that end at the start of the interval are dropped, so one result may be a
+			// suffix of the other.
 			if first == nil {
 				first = got
 			}

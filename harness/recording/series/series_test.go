@@ -22,7 +22,7 @@ const (
 	rollouts        = "rollouts.argoproj.io"
 )
 
-// object is a fact about an object with spec.replicas and status.availableReplicas.
+// object returns the record of an object with spec.replicas and status.availableReplicas.
 func object(ms int, resource, name string, rv uint64, size, available int) recording.Fact {
 	body := fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"replicas":%d},"status":{"availableReplicas":%d}}`, name, size, available)
 	return recording.Fact{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource, Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
@@ -49,7 +49,7 @@ func available(name, resource string) series.Definition {
 	}}}
 }
 
-// read writes the facts to a recording that ends at endMS and reads it.
+// read builds a recording that ends at endMS and computes its series.
 func read(t testing.TB, endMS int, defs []series.Definition, facts ...recording.Fact) *series.Set {
 	t.Helper()
 	set, err := tryRead(t, endMS, defs, facts...)
@@ -64,7 +64,7 @@ func tryRead(t testing.TB, endMS int, defs []series.Definition, facts ...recordi
 	return series.Read(recordingtest.Of(t, time.Duration(at(endMS)), facts...), defs)
 }
 
-// pointsOf writes the points of a series as "value@ms".
+// pointsOf formats a series' points as "value@ms".
 func pointsOf(t testing.TB, set *series.Set, name string) string {
 	t.Helper()
 	s, err := set.Get(name)
@@ -82,7 +82,7 @@ func list(points []series.Point) string {
 	return strings.Join(out, " ")
 }
 
-// joined writes joint states as "values[from-until]".
+// joined formats joint states as "values[from-until]".
 func joined(states []series.Joint) string {
 	var out []string
 	for _, st := range states {
@@ -273,9 +273,8 @@ func TestPointsNameTheObjectVersion(t *testing.T) {
 	}
 }
 
-// TestStoreOrderOutranksReceiptOrder: the watch of the VirtualService delivers
-// weight 100 (version 12) before the watch of the ReplicaSet delivers that 20
-// pods are available (version 11). Weight 100 never met fewer than 20 pods.
+// The VirtualService watch delivers weight 100 (version 12) before the ReplicaSet watch delivers 20
+// available pods (version 11). Join must not show weight 100 with fewer than 20 pods.
 func TestStoreOrderOutranksReceiptOrder(t *testing.T) {
 	t.Parallel()
 	defs := []series.Definition{size("weight", virtualServices), available("available", replicaSets)}

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// sliceFact is a state of an EndpointSlice with one endpoint.
+// sliceFact returns the record of an EndpointSlice with one endpoint.
 func sliceFact(at time.Duration, change recording.Change, namespace, service, addresses, conditions string) recording.Fact {
 	body := fmt.Sprintf(`{"metadata":{"labels":{"kubernetes.io/service-name":%q}},"addressType":%q,"endpoints":[{"targetRef":{"name":"i0"},"conditions":%s}]}`, service, addresses, conditions)
 	return recording.Fact{T: int64(at), Object: &recording.Object{Change: change, Resource: series.EndpointSlices, Namespace: namespace, Name: "s", Body: json.RawMessage(body)}}

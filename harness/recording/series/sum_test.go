@@ -16,15 +16,14 @@ import (
 
 const pods = "pods"
 
-// sumOf sums up spec.replicas of the objects that count: those whose phase is
-// not "Done".
+// sumOf defines the sum of spec.replicas over the objects whose phase is not "Done".
 func sumOf(name, resource string) series.Definition {
 	return series.Definition{Name: name, Sum: &series.SumOfObjects{Resource: resource, Value: func(v *series.View) (float64, bool) {
 		return float64(*v.Spec.Replicas), v.Status.Phase != "Done"
 	}}}
 }
 
-// done makes an object one that does not count.
+// done sets an object's phase to "Done", which excludes it from sumOf.
 func done(f recording.Fact) recording.Fact {
 	f.Object.Body = json.RawMessage(strings.Replace(string(f.Object.Body), `"status":{`, `"status":{"phase":"Done",`, 1))
 	return f
@@ -164,8 +163,7 @@ func TestSumsNameWhatChangedThem(t *testing.T) {
 	}
 }
 
-// TestSumsOfOneVersionChangeTogether: a pod that turns from one kind into the
-// other is never both, and never neither.
+// A pod that moves from one sum to another is never counted in both or in neither.
 func TestSumsOfOneVersionChangeTogether(t *testing.T) {
 	t.Parallel()
 	other := sumOf("other", pods)
@@ -181,9 +179,8 @@ func TestSumsOfOneVersionChangeTogether(t *testing.T) {
 	}
 }
 
-// TestSumsRecount: whatever objects come, change and go, however the watches race
-// each other and what a new list lost, the totals are those of a count of all
-// objects, and no joint state is one that was not in the store at a version.
+// For any writes, watch interleaving and relist, the sums must match a recount, and every joint
+// state must have existed at some resourceVersion.
 func TestSumsRecount(t *testing.T) {
 	t.Parallel()
 	defs := []series.Definition{sumOf(pods, pods), sumOf(replicaSets, replicaSets)}
@@ -225,7 +222,7 @@ func TestSumsRecount(t *testing.T) {
 		}
 		for _, st := range states {
 			if st.RV == 0 || int(st.RV) > from && int(st.RV) < to {
-				continue // the beginning, or lost
+				continue // the initial state, or a version lost before the relist
 			}
 			if got, want := [2]float64{st.Points[0].Value.Num, st.Points[1].Value.Num}, s.totals[st.RV-1]; got != want {
 				rt.Fatalf("at version %d the totals are %v, a recount gives %v", st.RV, got, want)
@@ -234,9 +231,9 @@ func TestSumsRecount(t *testing.T) {
 	})
 }
 
-// store is a naive one of pods and ReplicaSets.
+// store is a naive in-memory store of pods and ReplicaSets.
 type store struct {
-	sizes  map[string]float64 // of what exists and counts
+	sizes  map[string]float64 // of the existing objects that count
 	writes []recording.Fact   // the first has version 1
 	totals [][2]float64       // of pods and ReplicaSets, after each write
 }
@@ -245,7 +242,7 @@ func key(f recording.Fact) string {
 	return f.Object.Resource + "/" + f.Object.Namespace + "/" + f.Object.Name
 }
 
-// write draws a write: an object is made, changed, done with or deleted.
+// write applies a random write: create, update, mark as done, or delete.
 func (s *store) write(t *rapid.T) {
 	size := rapid.IntRange(0, 3).Draw(t, "size")
 	f := object(0, rapid.SampledFrom([]string{pods, replicaSets}).Draw(t, "resource"), rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name"), uint64(len(s.writes)+1), size, 0)
@@ -270,9 +267,8 @@ func (s *store) write(t *rapid.T) {
 	s.writes, s.totals = append(s.writes, f), append(s.totals, totals)
 }
 
-// relist is what a recorder writes that saw the first writes and lists the
-// objects at a later version: what there is, by name, and what has gone, at the
-// version of the list.
+// relist returns the records of a recorder that saw writes[:from] and relists at version to: the
+// existing objects by name, then the deletions at the list's version.
 func relist(writes []recording.Fact, from, to int) []recording.Fact {
 	exist := func(n int) map[string]recording.Fact {
 		out := map[string]recording.Fact{}

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// bin is an interval of 100 ms of the client grpc, the seq-th from 0 on.
+// bin returns the record of the client grpc's 100 ms interval number seq.
 func bin(seq int, answers map[string]int64, failures map[recording.Cause]int64) recording.Fact {
 	tr := &recording.Traffic{Client: "grpc", Seq: int64(seq), FromNS: at(100 * seq), ToNS: at(100 * (seq + 1))}
 	for version, n := range answers {
@@ -165,7 +165,7 @@ func TestWhatIsNotKnownOfRequestsIsAGap(t *testing.T) {
 	}
 }
 
-// anyBins draws sound intervals with answers, failures and latencies.
+// anyBins generates consistent bins with responses, failures and latencies.
 func anyBins(rt *rapid.T) []series.Bin {
 	var out []series.Bin
 	for i := range rapid.IntRange(1, 12).Draw(rt, "bins") {
@@ -258,7 +258,7 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 		}
 		slices.Sort(values)
 		rank := rapid.IntRange(1, len(values)).Draw(rt, "rank")
-		// A rank is asked for by the middle of the parts that lead to it.
+		// Query the middle of the quantile range that maps to this rank.
 		got, ok := h.Quantile((float64(rank) - 0.5) / float64(len(values)))
 		truth := values[rank-1]
 		if !ok || truth < got.US || truth >= got.US+got.Width {

@@ -59,7 +59,7 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 	}
 }
 
-// The more connections end while a replica is there, the less likely it is to get none.
+// The longer a replica exists, the less likely it is to get no connection.
 func TestAReplicaThatStaysGetsAConnection(t *testing.T) {
 	t.Parallel()
 	p := AutoscaledScenario{}.Defaults().(*AutoscaledParams)

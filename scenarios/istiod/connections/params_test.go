@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 )
 
-// The judge's model begins as uneven as chance makes a fleet, and so must the proxies that come
-// as the script has them come.
+// The judge's model starts with the imbalance of random placement, so the script's ramp must
+// produce the same.
 func TestProxiesBeginAsUnevenAsChanceMakesThem(t *testing.T) {
 	t.Parallel()
 	for _, f := range []Fleet{DefaultFleet(8, 400), DefaultFleet(3, 300), DefaultFleet(24, 862)} {

@@ -10,12 +10,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// TestWhatTheRequestLimitTakesIsNotTheMachines: a replica that admits 20 a second makes the
-// second of two wait for 50 ms, and refuses at once.
+// A replica that admits 20 streams per second delays the second of two by 50 ms, and rejects
+// immediately.
 func TestWhatTheRequestLimitTakesIsNotTheMachines(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
-	// All begin at 2 s and are accepted 5 ms later, from when the other times count.
+	// All attempts start at 2 s and are accepted 5 ms later. The other times are relative to that.
 	const accepted = 2*s + 5*ms
 	ended := func(replica string, after time.Duration, admitted bool) series.Attempt {
 		return series.Attempt{Replica: replica, From: 2 * s, Accepted: accepted, To: accepted + after, Admitted: admitted}

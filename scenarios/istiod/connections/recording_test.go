@@ -13,25 +13,26 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// What real istiods did, once of each scenario at its defaults (mass-eviction with
-// replacements after 10 s too), on two cores. Those that were replaced at once took the
-// others' CPU time when they started: attempts to connect took up to 3 s.
+// Recordings of real istiod processes on two cores, one per scenario at its defaults, and a mass
+// eviction with replacement after 10 s. Immediate replacements starved the other replicas of CPU,
+// so connection attempts took up to 3 s.
 const (
 	eviction = "testdata/mass-eviction"
 	atOnce   = "testdata/replaced-at-once"
 	scaleOut = "testdata/scale-out"
 	restart  = "testdata/restart"
-	// Of the 18 connections that begin in the first second, five follow an end before it.
+	// Five of the 18 connections in the first second replace one that ended before the window.
 	between = "testdata/five-between-connections"
-	// The survivors ask their limit late and answer in bursts, out of order: 61 proxies in a second.
+	// The surviving replicas reach their rate limiter late and respond in bursts, out of order: 61
+	// proxies in one second.
 	bursts = "testdata/answered-in-bursts"
 )
 
-// And on real pods, behind kube-proxy.
+// Recordings of real pods behind kube-proxy.
 const (
 	evictionOfPods = "../../../results/baselines/istiod-kind/istiod-mass-eviction-four-of-six-1"
 	restartOfPods  = "../../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-1"
-	// The networks of three pods went at once, which is just outside of what the model's runs do.
+	// Three pods lost their network at once, which is just outside the range of the model's runs.
 	networksGone = "../../../results/baselines/istiod-kind/istiod-restart-the-chart-s-surge-4"
 )
 
@@ -40,8 +41,8 @@ func TestRealRecordingsPass(t *testing.T) {
 	enginetest.Pass(t, eviction, atOnce, scaleOut, restart, between, bursts)
 }
 
-// 18 connections ended for their age in one second, where 7.3 do on average, and nothing was slow.
-// That is outside of the limit that the first thousand runs give, and inside of 99.9 % of all.
+// In this recording 18 connections expired in one second, against a mean of 7.3, on a responsive
+// machine. That exceeds the limit from the first 1,000 runs but is within the true 99.9 % range.
 func TestWhatIsNearTheLimitGetsACloserLook(t *testing.T) {
 	t.Parallel()
 	enginetest.Pass(t, "testdata/a-crowd-by-chance")
@@ -55,7 +56,7 @@ func TestWhatChanceMayDoIsNoBreak(t *testing.T) {
 	}
 }
 
-// Two of six replicas were stopped: a third of the proxies keep a connection on which nobody answers.
+// Two of six replicas got SIGSTOP, so a third of the proxies keep a connection that never responds.
 func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, "../../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
@@ -65,7 +66,7 @@ func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 	}
 }
 
-// without leaves a proxy's events out from the first that is chosen on, up to its end.
+// dropProxyEvents removes each proxy's events from the first chosen one until the proxy stops.
 func without(tp *enginetest.Tape, chosen func(c *recording.Connection) bool) {
 	gone, replica := map[string]bool{}, map[string]string{}
 	tp.Keep(func(_ int, f *recording.Fact) bool {
@@ -154,7 +155,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// dawdle lets orphans begin each connection three seconds later.
+// delayReconnects delays each displaced proxy's reconnect by three seconds.
 func dawdle(tp *enginetest.Tape) {
 	lost := map[string]bool{}
 	for i := range tp.Facts {
@@ -169,7 +170,7 @@ func dawdle(tp *enginetest.Tape) {
 	}
 }
 
-// said keeps those lines of kube-proxy's log that are chosen.
+// filterKubeProxyLog keeps only the chosen lines of kube-proxy's log.
 func said(tp *enginetest.Tape, chosen func(f *recording.Fact, s kubeproxy.Saying) bool) {
 	tp.Keep(func(_ int, f *recording.Fact) bool {
 		if f.Log == nil || f.Log.Component != kubeproxy.Component {
@@ -180,15 +181,15 @@ func said(tp *enginetest.Tape, chosen func(f *recording.Fact, s kubeproxy.Saying
 	})
 }
 
-// followReadiness makes the pods' kube-proxy one of processes, which chooses among those
-// that are Ready and no others.
+// followReadiness removes the EndpointSlices, so that the model routes to Ready replicas without
+// kube-proxy's delay.
 func followReadiness(tp *enginetest.Tape) {
 	tp.Keep(func(_ int, f *recording.Fact) bool {
 		return f.Object == nil || f.Object.Resource != series.EndpointSlices
 	})
 }
 
-// stick leads every connection that begins after fact i to one and the same replica.
+// pinToOneReplica sends every connection that starts after record i to the same replica.
 func stick(tp *enginetest.Tape, i int) {
 	to, current := "", map[string]string{}
 	from := tp.Facts[i].T

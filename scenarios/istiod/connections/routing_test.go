@@ -14,8 +14,8 @@ import (
 
 const s = time.Second
 
-// service is one whose slice has, at each time, these pods Ready, which kube-proxy is
-// told of at once and begins to write a second later, for two.
+// service returns the history of a Service with the given Ready pods at each time. kube-proxy sees
+// each change at once, starts syncing a second later and takes two seconds.
 func service(states map[time.Duration][]string) *kubeproxy.Record {
 	var out kubeproxy.Record
 	for at := time.Duration(0); at < time.Minute; at += s {
@@ -109,10 +109,10 @@ func TestAPodLeavesWhenItsKubeletGetsToIt(t *testing.T) {
 	}
 	connections := []series.Connection{
 		ended(18*s, series.Lost, "Unavailable", 0),
-		ended(21*s, series.AfterGoAway, "Unavailable", 10*s), // for its age
+		ended(21*s, series.AfterGoAway, "Unavailable", 10*s), // reached its maximum age
 		ended(21*s, series.ByProxy, "", 0),
 		ended(22*s, series.Lost, "Unavailable", 0),
-		ended(23*s, series.AfterGoAway, "Unavailable", 22*s), // it was told that istiod ends
+		ended(23*s, series.AfterGoAway, "Unavailable", 22*s), // GOAWAY from istiod's shutdown
 		{Replica: "b", To: 30 * s, Because: series.Lost, Code: "Unavailable"},
 	}
 	said := func(stopped, gone time.Duration) series.Replica {
@@ -153,7 +153,8 @@ func TestAPodThatIsSeenToLeaveLateLeftWithItsConnections(t *testing.T) {
 		{Replica: "a", To: 15 * s, Because: series.Lost, Code: "Unavailable"}, // long before
 		{Replica: "a", To: 20*s - 200*time.Millisecond, Because: series.Lost, Code: "Unavailable"},
 		{Replica: "a", To: 20*s - 100*time.Millisecond, Because: series.AfterGoAway, Code: "Unavailable", Asked: 20*s - 150*time.Millisecond},
-		{Replica: "a", To: 20*s - 100*time.Millisecond, Because: series.AfterGoAway, Code: "Unavailable", Asked: 9 * s}, // for its age
+		// reached its maximum age
+		{Replica: "a", To: 20*s - 100*time.Millisecond, Because: series.AfterGoAway, Code: "Unavailable", Asked: 9 * s},
 	}}
 	got := Fleet{}.numbered(fleet, series.Interval{To: 50 * s})[0]
 	want := connmodel.Departure{To: 100 * time.Millisecond, Stops: connmodel.Span{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}

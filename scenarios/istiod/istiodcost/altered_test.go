@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 )
 
-// real is what two real istiods did with 50 proxies and 2,000 endpoints.
+// real is a recording of two real istiods with 50 proxies and 2,000 endpoints.
 const real = "../../../results/baselines/istiod-cost/grid-connections-50-endpoints-2000-1"
 
 func TestARealRecordingPasses(t *testing.T) {

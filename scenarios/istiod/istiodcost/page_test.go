@@ -23,8 +23,8 @@ type baseline struct {
 	memmodel.Measurement
 }
 
-// fitted says whether the laws are fitted to it: the grid's cells are, the others hold
-// the laws against what they do not know.
+// fitted reports whether the recording is a grid cell, to which the laws are fitted. The other
+// cells validate the laws.
 func (b baseline) fitted() bool { return strings.HasPrefix(b.header.Cell, "istiod-cost[grid") }
 
 func baselines(t *testing.T) (fitted, others []baseline) {
@@ -84,7 +84,7 @@ func measurementsOf(all []baseline) []memmodel.Measurement {
 	return out
 }
 
-// The measurements that the laws are fitted to are those of the committed recordings.
+// memmodel's measured.json must match the committed recordings.
 func TestTheLawsAreFittedToTheBaselines(t *testing.T) {
 	t.Parallel()
 	fitted, _ := baselines(t)
@@ -100,7 +100,6 @@ const (
 	endMeasured   = "<!-- /measured -->\n"
 )
 
-// The page's numbers are those of the committed recordings.
 func TestThePageHasTheMeasuredNumbers(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile("README.md")
@@ -137,7 +136,7 @@ func table(b *bytes.Buffer, head ...string) {
 
 func row(b *bytes.Buffer, cells ...string) { fmt.Fprintf(b, "| %s |\n", strings.Join(cells, " | ")) }
 
-// against is the hypothesis for a load, and by how much it is off what was measured.
+// against formats the reported formula's estimate for a load and its ratio to the measurement.
 func against(m memmodel.Measurement, measured float64) string {
 	says := memmodel.Reported().At(m.Load)
 	return fmt.Sprintf("%s (x %.2f)", memmodel.Bytes(says), says/measured)

@@ -16,7 +16,7 @@ import (
 
 const proxies = 50
 
-// run is a recording that a test makes up: each step takes ten seconds.
+// fakeRun builds a synthetic recording in which each step takes ten seconds.
 type run struct {
 	facts []recording.Fact
 	now   time.Duration
@@ -30,7 +30,7 @@ func (r *run) sample(of, replica string, value float64, labels ...string) {
 	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Sample: &s})
 }
 
-// step plays what happens in the middle of a step.
+// step records a step and calls in at its midpoint.
 func (r *run) step(name string, in func()) {
 	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Step: &recording.Step{Name: name, Phase: "begin"}})
 	r.now += 5 * time.Second
@@ -39,7 +39,7 @@ func (r *run) step(name string, in func()) {
 	r.facts = append(r.facts, recording.Fact{T: int64(r.now), Step: &recording.Step{Name: name, Phase: "end"}})
 }
 
-// memory of a replica, in MB.
+// memory records a replica's resident and peak memory, given in MB.
 func (r *run) memory(replica string, resident, peak float64) {
 	r.sample(recording.ResidentMemory, replica, resident*mega)
 	r.sample(recording.PeakMemory, replica, peak*mega)
@@ -49,7 +49,7 @@ func (r *run) heap(replica, at string, mb float64) {
 	r.sample(recording.LiveHeap, replica, mb*mega, "at", at)
 }
 
-// spent: CPU and answers with clusters so far, and bytes sent for each of them.
+// spent records a replica's cumulative CPU time, CDS responses and bytes sent.
 func (r *run) spent(replica string, cpu, answers float64) {
 	r.sample("process_cpu_seconds_total", replica, cpu)
 	r.sample("pilot_xds_pushes", replica, answers, "type", "cds")
@@ -73,7 +73,7 @@ func names() []string {
 	return out
 }
 
-// typical is a run as the laws below have it.
+// typical returns a run that matches syntheticLaws.
 func typical() *run {
 	r := &run{}
 	r.step(StepMesh, func() {})
@@ -92,7 +92,7 @@ func typical() *run {
 	r.step(StepSecond, func() { r.memory(second, 116, 120); r.sample("process_cpu_seconds_total", second, 0.5) })
 	r.step(StepBurst, func() {
 		r.fleet(func(f *recordingtest.Fleet) {
-			f.Connect(r.now-time.Hour, first, names()...) // so that what closes is known to the maker
+			f.Connect(r.now-time.Hour, first, names()...) // tells the builder which connections are open
 			f.Facts = nil
 			f.Close(r.now, "Unavailable", names()...).Connect(r.now+time.Millisecond, second, names()...)
 		})
@@ -103,7 +103,7 @@ func typical() *run {
 	return r
 }
 
-// made are laws of measurements that have what the typical run has at its load.
+// syntheticLaws returns laws fitted to synthetic measurements that match the typical run.
 func made(t *testing.T) laws {
 	t.Helper()
 	at := func(base, endpoint, connection, pair float64) func(l memmodel.Load) float64 {
@@ -166,7 +166,7 @@ func TestARunAsTheLawsHaveItPasses(t *testing.T) {
 	}
 }
 
-// replaced has other values of samples.
+// replaced maps the values of one replica's samples of a metric.
 func (r *run) replaced(of, replica string, by func(v float64) float64) *run {
 	for i, f := range r.facts {
 		if s := f.Sample; s != nil && s.Series == of && s.Labels["replica"] == replica {

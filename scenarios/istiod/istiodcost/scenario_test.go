@@ -53,7 +53,7 @@ func TestTheLoadIsWhatAProxySees(t *testing.T) {
 	}
 }
 
-// What the script writes is what the load says.
+// The objects that the script creates must match the model's input.
 func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 	t.Parallel()
 	p := params(func(p *Params) { p.Scope, p.Endpoints = Namespace, 2005 })

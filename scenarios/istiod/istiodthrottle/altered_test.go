@@ -9,10 +9,10 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// recorded is a real istiod with a limit of 600m.
+// recorded is a recording of a real istiod with a CPU limit of 600m.
 const recorded = "../../../results/baselines/istiod-throttle/small-pushes-cpu-600m-1"
 
-// Kubelets read the counts of a pod every ten seconds.
+// In the kind recording, the kubelet refreshes the CPU counters only every ten seconds.
 func TestRealRecordingsPass(t *testing.T) {
 	t.Parallel()
 	enginetest.Pass(t, recorded, "testdata/kind")

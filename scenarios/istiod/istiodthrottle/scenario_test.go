@@ -57,8 +57,7 @@ func TestEveryKeyReadsDefinedSeriesAndSaysWhy(t *testing.T) {
 	}
 }
 
-// keys are the names of the series that are computed, which a recording without a
-// script has all the same.
+// computedNames returns the names of the computed series, which exist even for an empty recording.
 func keys(p judge.Prediction) []string {
 	var out []string
 	for _, s := range p.Computed(&series.Set{}) {
@@ -88,8 +87,8 @@ func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 	}
 }
 
-// tape is what an istiod with a limit of 600m does, second by second: a push uses
-// 200 ms, and three of the eight periods that are counted are throttled.
+// fakeRun builds a synthetic recording of an istiod with a 600m limit. By default, each second's
+// push uses 200 ms of CPU and is throttled in three of eight periods.
 type tape struct {
 	facts   []recording.Fact
 	procs   float64
@@ -145,7 +144,7 @@ func (tp *tape) recording() []recording.Fact {
 	tp.facts = append(tp.facts, f.Facts...)
 	var now counts
 	for at := quietBegin; at <= pushEnd; at += readingsEvery {
-		now.use += 10 * time.Microsecond // somebody asks it whether it is Ready
+		now.use += 10 * time.Microsecond // readiness probes
 		if at > pushBegin && (at-pushBegin)%time.Second == 300*time.Millisecond {
 			now.use += tp.perPush.use
 			now.lost += tp.perPush.lost
@@ -257,7 +256,7 @@ func TestAnIstiodThatIsNotAsPredictedBreaksOneClaim(t *testing.T) {
 	}
 }
 
-// Go's runtime has two processors where the chart has one.
+// For a 600m limit the Go runtime sets GOMAXPROCS to 2, where the chart sets 1.
 func TestLeftToGosRuntimeThereAreTwoProcessors(t *testing.T) {
 	t.Parallel()
 	tp := honest()

@@ -63,7 +63,7 @@ func TestWrongEnvironmentsAreOneClearLine(t *testing.T) {
 	}
 }
 
-// environment is POD_NAME and VERSION and what is given.
+// environment returns a getenv with POD_NAME, VERSION and the KEY=VALUE pairs in text.
 func environment(text string) func(string) string {
 	vars := map[string]string{"POD_NAME": "app-1", "VERSION": "v1"}
 	for _, kv := range strings.Fields(text) {
@@ -76,7 +76,7 @@ func environment(text string) func(string) string {
 func TestConsecutiveAddressesHaveConsecutiveSlots(t *testing.T) {
 	t.Parallel()
 	ip := netip.MustParseAddr("10.244.0.254")
-	for _, want := range []int{14, 15, 0, 1, 2} { // 254 % 16, over the edge of an octet
+	for _, want := range []int{14, 15, 0, 1, 2} { // starts at 254 % 16 and crosses an octet boundary
 		if got := slot(ip, 16); got != want {
 			t.Errorf("%s: slot %d, want %d", ip, got, want)
 		}
@@ -84,7 +84,7 @@ func TestConsecutiveAddressesHaveConsecutiveSlots(t *testing.T) {
 	}
 }
 
-// rig is a server under way.
+// rig is a running server with a gRPC client.
 type rig struct {
 	t              *testing.T
 	server         *Server
@@ -92,7 +92,7 @@ type rig struct {
 	grpcAt, httpAt string
 	stop           context.CancelFunc
 	done           sync.WaitGroup
-	log            bytes.Buffer // to be read after done
+	log            bytes.Buffer // read only after done
 }
 
 func start(t *testing.T, cfg Config) *rig {
@@ -138,7 +138,8 @@ func (r *rig) call() (codes.Code, metadata.MD) {
 	return status.Code(err), trailer
 }
 
-// get returns the status and the header of one HTTP request on a connection of its own; 0 is none.
+// get sends one HTTP request on a new connection and returns the status and header. Status 0 means
+// no response.
 func (r *rig) get(path string) (int, http.Header) {
 	tr := &http.Transport{DisableKeepAlives: true}
 	resp, err := (&http.Client{Transport: tr, Timeout: 10 * time.Second}).Get("http://" + r.httpAt + path)

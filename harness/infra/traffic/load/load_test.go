@@ -44,7 +44,7 @@ func TestEveryHTTPRequestIsCountedOnce(t *testing.T) {
 	}
 }
 
-// texts are those of failures, for messages.
+// texts returns the recorded failures, formatted for test messages.
 func texts(facts []recording.Fact) (out []string) {
 	for _, f := range facts {
 		if f.Traffic != nil {
@@ -75,7 +75,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 	facts := c.end()
 
 	noFailures(t, facts)
-	before := sum(facts, 0, flip-500*time.Millisecond) // a busy machine may have requests wait
+	before := sum(facts, 0, flip-500*time.Millisecond) // requests may be delayed on a busy machine
 	share(t, before.answers["v2"], before.due, 0.2)
 	if after := sum(facts, moved, always); after.answers["v2"] != after.due {
 		t.Errorf("after the change arrived: %+v", after)
@@ -87,7 +87,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 	}
 }
 
-// firstBinOf is the first bin from an instant on that one version answered alone.
+// firstBinOf returns the start of the first bin after from that only the given version served.
 func firstBinOf(facts []recording.Fact, from time.Duration, version string) time.Duration {
 	for _, f := range facts {
 		b := f.Traffic
@@ -113,7 +113,7 @@ func TestAStreamThatIstiodClosesForItsAgeIsALosslessGap(t *testing.T) {
 	stable, _ := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
 	i := newIstiod(t, 400*time.Millisecond, split(100, 0, map[string][]string{"stable": {stable}}))
 	c := begin(t, i.config(100))
-	await.Until(t, "six streams", func() bool { return i.Streams() >= 6 }) // of the channel and of the watcher
+	await.Until(t, "six streams", func() bool { return i.Streams() >= 6 }) // from both the channel and the watcher
 	time.Sleep(200 * time.Millisecond)
 	facts := c.end()
 	noFailures(t, facts)
@@ -121,7 +121,7 @@ func TestAStreamThatIstiodClosesForItsAgeIsALosslessGap(t *testing.T) {
 	for _, f := range facts {
 		if g := f.Gap; g != nil {
 			gaps++
-			// A busy machine may take longer, and the last may not be over.
+			// A busy machine may reconnect slowly, and the last gap may still be open.
 			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "back after")
 			if g.Resource != recording.Delivered || g.Lossless != soon || g.ToNS <= g.FromNS || !strings.Contains(g.Reason, "max_age") {
 				t.Errorf("gap %+v", g)
@@ -175,7 +175,7 @@ func TestARefusingServerCountsAsOverloadedByItsVersion(t *testing.T) {
 		load.Duration = 600 * time.Millisecond
 		facts := begin(t, load).wait()
 		got := sum(facts, 0, always)
-		// One at a time and 50 ms each: some 12 of 60.
+		// One request at a time at 50 ms each serves about 12 of 60.
 		if got.due != 60 || got.answered() < 3 || got.answered() > 13 || got.failures[recording.Overloaded] != got.due-got.answered() {
 			t.Errorf("%s: %+v", load.Client, got)
 		}
@@ -279,7 +279,7 @@ func TestAClientThatNeverGetsRoutesSaysSo(t *testing.T) {
 	}
 }
 
-// failing is an output that is gone.
+// failingWriter fails every write.
 type failing struct{}
 
 func (failing) Write([]byte) (int, error) { return 0, fmt.Errorf("nobody reads") }

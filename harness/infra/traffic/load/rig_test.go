@@ -22,8 +22,7 @@ const (
 	testPort = "8080"
 )
 
-// patience is how long requests wait in tests that are not about that: longer than any
-// test runs.
+// longTimeout is the request timeout for tests that must never hit it.
 const patience = time.Hour
 
 func listen(t testing.TB) net.Listener {
@@ -35,7 +34,7 @@ func listen(t testing.TB) net.Listener {
 	return l
 }
 
-// pod serves as a pod would; it returns where.
+// pod starts an echo server and returns its addresses.
 func pod(t testing.TB, cfg echo.Config) (grpcAt, httpAt string) {
 	t.Helper()
 	if cfg.OnTerm == "" {
@@ -72,7 +71,7 @@ func newIstiod(t testing.TB, maxAge time.Duration, state xdstest.State) *istiod 
 	return i
 }
 
-// again serves at the same address as before.
+// restart serves again at the same address.
 func (i *istiod) again() {
 	i.t.Helper()
 	on, err := net.Listen("tcp", i.address)
@@ -82,7 +81,8 @@ func (i *istiod) again() {
 	i.Start(on, 0)
 }
 
-// split routes as the guard of drills does: all clusters are always known.
+// split returns weighted routes plus a never-matching route that keeps all clusters known, as
+// drills do.
 func split(stable, canary uint32, endpoints map[string][]string) xdstest.State {
 	return xdstest.State{Endpoints: endpoints, Routes: []xdstest.Route{
 		{Name: "keep", Never: true, Weights: map[string]uint32{"stable": 50, "canary": 50}},
@@ -104,7 +104,7 @@ func httpConfig(address string, rate float64) Config {
 	}
 }
 
-// client is a load under way whose record a Tap reads.
+// client is a running load generator whose output is being recorded.
 type client struct {
 	t    testing.TB
 	base time.Time
@@ -116,7 +116,7 @@ type client struct {
 	facts []recording.Fact
 }
 
-// begin returns when the first request is due.
+// begin starts a client and returns when its schedule starts.
 func begin(t testing.TB, cfg Config) *client {
 	t.Helper()
 	c := &client{t: t, base: time.Now()}
@@ -154,7 +154,7 @@ func (c *client) end() []recording.Fact {
 	return c.wait()
 }
 
-// wait returns what was recorded when the client has ended.
+// wait waits for the client to finish and returns its records.
 func (c *client) wait() []recording.Fact {
 	c.t.Helper()
 	c.done.Wait()
@@ -164,7 +164,7 @@ func (c *client) wait() []recording.Fact {
 	return c.recorded()
 }
 
-// recorded is what there is so far.
+// recorded returns the records so far.
 func (c *client) recorded() []recording.Fact {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -218,8 +218,8 @@ func sum(facts []recording.Fact, from, to time.Duration) counts {
 
 const always = time.Duration(math.MaxInt64)
 
-// share fails the test if n of total is not what a share of p makes likely: five
-// standard deviations, which chance exceeds once in two million times.
+// assertShare fails the test if n of total is more than five standard deviations from the share p.
+// That happens by chance once in two million times.
 func share(t *testing.T, n, total int64, p float64) {
 	t.Helper()
 	sd := math.Sqrt(p * (1 - p) * float64(total))
@@ -239,7 +239,7 @@ func noFailures(t *testing.T, facts []recording.Fact) {
 	}
 }
 
-// hole accepts connections and answers nothing.
+// hangingServer accepts connections and never responds.
 func hole(t testing.TB) string {
 	t.Helper()
 	on := listen(t)

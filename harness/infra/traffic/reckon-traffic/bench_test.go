@@ -11,10 +11,9 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic/xdstest"
 )
 
-// BenchmarkClient measures what a client costs and how punctual it is at 500
-// requests per second: its processor time (aim: 0.3 cores), and of the latest
-// request of each 100 ms the median, the 99th percentile and the maximum (aim: a
-// 99th percentile of 5 ms on an idle machine). Client and server are processes of their own.
+// BenchmarkClient measures a client at 500 requests per second. It reports CPU use (target: 0.3
+// cores) and the median, 99th percentile and maximum of each bin's send delay (target: a 99th
+// percentile of 5 ms on an idle machine). Client and server run as separate processes.
 func BenchmarkClient(b *testing.B) {
 	rate := []string{"-rate", "500", "-duration", "10s"}
 	for _, bm := range []struct {
@@ -56,7 +55,7 @@ func overHTTP(b *testing.B, s *server, more ...string) (*program, *record) {
 	return p, tap(b, "http", p.out)
 }
 
-// lateness is that of each bin's latest request, sorted.
+// lateness returns the maximum send delay of each bin, sorted.
 func (r *record) lateness() []time.Duration {
 	var out []time.Duration
 	for _, f := range r.facts {
@@ -68,11 +67,9 @@ func (r *record) lateness() []time.Duration {
 	return out
 }
 
-// BenchmarkFleet measures what 3000 proxies cost that connect to eight istiods with a
-// mesh of 50 Services, at once or over 10 s: how long until the last is connected
-// (aim: 30 s), how late the fleet noticed anything at most meanwhile, the most memory
-// it ever had (aim: 350 MB) and what is left of it, and its processor time when idle
-// (aim: half a core). The istiods are in the process of the benchmark.
+// BenchmarkFleet connects 3000 proxies to eight in-process fake istiods with 50 Services, at once
+// or over 10 s. It reports the time until all are connected (target: 30 s), the longest tick delay,
+// peak memory (target: 350 MB), final memory, and idle CPU use (target: half a core).
 func BenchmarkFleet(b *testing.B) {
 	const proxies = 3000
 	var mesh xdstest.Mesh
@@ -86,9 +83,9 @@ func BenchmarkFleet(b *testing.B) {
 				p, r, _ := fleet(b, 8, mesh, "-proxies", fmt.Sprint(proxies), "-over", over)
 				r.awaitOpen(b, proxies)
 				b.ReportMetric(time.Since(began).Seconds(), "s-to-connect")
-				time.Sleep(5 * time.Second) // what the start left to do
+				time.Sleep(5 * time.Second) // let the startup work finish
 				before, from := p.processorTime(), time.Now()
-				time.Sleep(40 * time.Second) // each connection is asked for a sign of life every 30 s
+				time.Sleep(40 * time.Second) // includes the keepalive pings, sent every 30 s
 				b.ReportMetric((p.processorTime()-before).Seconds()/time.Since(from).Seconds(), "cores-idle")
 				b.ReportMetric(float64(p.memoryKB("VmHWM"))/1000, "MB-most")
 				b.ReportMetric(float64(p.memoryKB("VmRSS"))/1000, "MB")
@@ -104,7 +101,7 @@ func BenchmarkFleet(b *testing.B) {
 	}
 }
 
-// fleetLate is how late a fleet ever was.
+// fleetLate returns the fleet's longest tick delay.
 func (r *record) fleetLate() (most time.Duration) {
 	for _, f := range r.facts {
 		if f.Late != nil {
@@ -114,7 +111,7 @@ func (r *record) fleetLate() (most time.Duration) {
 	return most
 }
 
-// processorTime is what the program has used so far.
+// processorTime returns the CPU time that the process has used so far.
 func (p *program) processorTime() time.Duration {
 	p.t.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
@@ -137,7 +134,7 @@ func (p *program) processorTime() time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
-// memoryKB is a line of the program's /proc/PID/status.
+// memoryKB returns a field of /proc/PID/status, in kB.
 func (p *program) memoryKB(name string) (kb int64) {
 	p.t.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))

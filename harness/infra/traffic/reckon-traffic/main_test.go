@@ -22,7 +22,8 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// asProgram makes the test binary the program itself, which can be sent signals.
+// asProgram is the environment variable that makes the test binary run main, so that tests can
+// signal it.
 const asProgram = "RECKON_TRAFFIC_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -32,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// program is one started as a process.
+// program is a reckon-traffic subprocess.
 type program struct {
 	t     testing.TB
 	cmd   *exec.Cmd
@@ -81,7 +82,7 @@ func (p *program) term() {
 	}
 }
 
-// exitCode waits for the end.
+// exitCode waits for the process to exit and returns its code.
 func (p *program) exitCode() int {
 	p.t.Helper()
 	select {
@@ -92,7 +93,7 @@ func (p *program) exitCode() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// server is a pod as a process.
+// server is an echo server subprocess.
 type server struct {
 	*program
 	grpcAt, httpAt string
@@ -117,7 +118,7 @@ func startServer(t testing.TB, env ...string) *server {
 	return s
 }
 
-// await reads the log up to a line.
+// await reads the log until a line contains text.
 func (s *server) await(text string) {
 	s.t.Helper()
 	for s.lines.Scan() {
@@ -128,7 +129,7 @@ func (s *server) await(text string) {
 	s.t.Fatalf("no line with %q", text)
 }
 
-// request returns the status of one request on a connection of its own, 0 for none.
+// request sends one request on a new connection and returns its status, or 0 without a response.
 func (s *server) request() int {
 	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := c.Post("http://"+s.httpAt+"/", "", nil)
@@ -139,8 +140,8 @@ func (s *server) request() int {
 	return resp.StatusCode
 }
 
-// inFlight sends a request that the server works on when SIGTERM comes. It
-// returns what became of it and of one that came after the signal.
+// inFlight sends one request before SIGTERM and one after. It returns their statuses and the
+// server's exit code.
 func inFlight(t *testing.T, env ...string) (before, after, exit int) {
 	t.Helper()
 	s := startServer(t, append(env, "WORK=800ms")...)
@@ -151,7 +152,7 @@ func inFlight(t *testing.T, env ...string) (before, after, exit int) {
 	s.await("SIGTERM")
 	time.Sleep(50 * time.Millisecond)
 	go func() { status <- s.request() }()
-	first, second := <-status, <-status // in order of their ends
+	first, second := <-status, <-status // in order of completion
 	if onlyOne := first == 0 && second == http.StatusOK; onlyOne {
 		first, second = second, first // the refused one ends first
 	}
@@ -179,7 +180,7 @@ func TestSIGTERMDoesWhatTheServerWasTold(t *testing.T) {
 	}
 }
 
-// record is a client's record under way.
+// record collects the records of a running client.
 type record struct {
 	tap  *traffic.Tap
 	done sync.WaitGroup
@@ -188,8 +189,8 @@ type record struct {
 	facts []recording.Fact
 }
 
-// logDelay is how late a line may come: tests of processes run side by side, and a
-// benchmark keeps both processors busy.
+// logDelay is the allowed delay of a line. It is generous because tests run in parallel and
+// benchmarks saturate the CPUs.
 const logDelay = 20 * time.Second
 
 func tap(t testing.TB, client string, from io.Reader) *record {
@@ -213,7 +214,7 @@ func tap(t testing.TB, client string, from io.Reader) *record {
 	return r
 }
 
-// counts are the answers and the failures by cause, when all was read.
+// counts waits for the end of the output and returns the successes and the failures by cause.
 func (r *record) counts(t testing.TB) (answered int64, failures map[recording.Cause]int64) {
 	t.Helper()
 	r.done.Wait()
@@ -235,7 +236,7 @@ func (r *record) counts(t testing.TB) (answered int64, failures map[recording.Ca
 	return answered, failures
 }
 
-// proxyless starts a client of a server that is routed to by a control plane.
+// proxyless starts a gRPC client and a fake control plane that routes it to grpcAt.
 func proxyless(t testing.TB, grpcAt string, more ...string) (*program, *record) {
 	t.Helper()
 	const host = "app.demo.svc.cluster.local"
@@ -286,7 +287,7 @@ func TestAServerThatExitsLosesWhatWasInFlightAndRefusesTheRest(t *testing.T) {
 	}
 }
 
-// fleet starts proxies that connect to n istiods evenly. rest is of its command line.
+// fleet starts n fake istiods and a fleet that connects to them. rest holds extra flags.
 func fleet(t testing.TB, n int, mesh xdstest.Mesh, rest ...string) (*program, *record, []*xdstest.Istiod) {
 	t.Helper()
 	var all []*xdstest.Istiod
@@ -309,7 +310,7 @@ func fleet(t testing.TB, n int, mesh xdstest.Mesh, rest ...string) (*program, *r
 	return p, tap(t, "fleet", p.out), all
 }
 
-// awaitOpen waits until so many proxies are connected.
+// awaitOpen waits until n proxies are connected.
 func (r *record) awaitOpen(t testing.TB, n int64) {
 	t.Helper()
 	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.Fleet().Open >= n })

@@ -206,7 +206,8 @@ func TestBehindAServiceAReplicaIsKnownByItsOwnAccount(t *testing.T) {
 	}
 }
 
-// awaitRequest waits until a replica was asked for a type and returns all requests.
+// awaitRequest waits until the replica's last request acknowledges a type, and returns all its
+// requests.
 func awaitRequest(t *testing.T, x *xdstest.Istiod, typ string) []string {
 	t.Helper()
 	var said []string
@@ -219,7 +220,7 @@ func awaitRequest(t *testing.T, x *xdstest.Istiod, typ string) []string {
 
 func short(typ string) string { return typ[strings.LastIndex(typ, ".")+1:] }
 
-// spoken writes requests down.
+// describeRequests formats each request as one line.
 func spoken(requests []*discovery.DeltaDiscoveryRequest) []string {
 	var out []string
 	for _, r := range requests {
@@ -275,7 +276,7 @@ func TestAProxyFollowsWhatIsPushed(t *testing.T) {
 	r := startFleet(t, Config{Proxies: 1, Together: true, Seed: 1}, ready)
 	before := len(awaitRequest(t, all[0], routeType))
 	all[0].Push(xdstest.Mesh{"b.demo", "c.demo"})
-	// What is pushed and what is asked for cross each other: only changes are looked at.
+	// Pushes and acknowledgements interleave, so compare only subscription changes.
 	var changes []string
 	await.Until(t, "two changes", func() bool {
 		changes = nil

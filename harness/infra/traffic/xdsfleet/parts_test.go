@@ -101,8 +101,7 @@ func TestAnAnswerIsReadOffTheWire(t *testing.T) {
 	}
 }
 
-// FuzzAnswer: no bytes make parse panic, and what it takes protobuf does not read
-// otherwise.
+// FuzzAnswer checks that parse never panics and agrees with proto.Unmarshal.
 func FuzzAnswer(f *testing.F) {
 	f.Add(encoded(f, &discovery.DeltaDiscoveryResponse{TypeUrl: clusterType, Nonce: "n", Resources: []*discovery.Resource{
 		{Name: "c", Resource: packed(f, &cluster.Cluster{Name: "c", ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}})},
@@ -220,8 +219,7 @@ func TestPausesDoubleAndAreDrawnFromTheirWholeLength(t *testing.T) {
 	}
 }
 
-// TestRestsAreThoseOfLivesMetAtAnyTime: the mean rest of a life that is met at random
-// is half its mean square by its mean.
+// For a connection observed at a random time, the mean remaining lifetime is E[L²]/(2·E[L]).
 func TestRestsAreThoseOfLivesMetAtAnyTime(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -297,7 +295,7 @@ func TestOrdersThatMakeNoSenseAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzOrders: whatever the input has, orders that are taken make sense.
+// FuzzOrders checks that every accepted command is valid.
 func FuzzOrders(f *testing.F) {
 	f.Add(`{"ready":["a=127.0.0.1:1"]}` + "\n" + `{"grow":3,"over":"1s"}`)
 	f.Add(`{"ready":null}`)
@@ -338,8 +336,8 @@ func TestWrongFlagsAreNamedAllAtOnce(t *testing.T) {
 	}
 }
 
-// BenchmarkAnswer reads a large mesh's clusters off the wire: 2000 of 300 bytes. A
-// fleet of thousands does so for every connection.
+// BenchmarkAnswer parses a response with 2000 clusters of 300 bytes each, as every proxy in a large
+// mesh does on connecting.
 func BenchmarkAnswer(b *testing.B) {
 	var large discovery.DeltaDiscoveryResponse
 	large.TypeUrl = clusterType

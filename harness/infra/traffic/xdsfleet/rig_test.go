@@ -16,21 +16,21 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// patience is longer than any test runs: no machine is too slow for it.
+// longTimeout is longer than any test runs, even on a slow machine.
 const patience = time.Hour
 
-// rig is a fleet under test with the record that it writes.
+// rig is a running fleet whose output is being recorded.
 type rig struct {
 	t       testing.TB
 	tap     *traffic.Tap
 	control *io.PipeWriter
 	stop    context.CancelFunc
 	done    chan struct{}
-	err     error // after done
+	err     error // valid after done
 
 	mu     sync.Mutex
 	facts  []recording.Fact
-	change chan struct{} // closed at the next fact
+	change chan struct{} // closed on the next record
 }
 
 func startFleet(t testing.TB, cfg Config, control ...string) *rig {
@@ -87,7 +87,7 @@ func (r *rig) take(f recording.Fact) {
 	r.change = make(chan struct{})
 }
 
-// events are those so far, of one kind or all.
+// events returns the events so far of the given kinds, or all if none are given.
 func (r *rig) events(kinds ...recording.ConnectionEvent) []recording.Connection {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,7 +112,7 @@ func eventsIn(facts []recording.Fact, kinds []recording.ConnectionEvent) []recor
 	return out
 }
 
-// await waits until there are so many events of a kind, and returns them.
+// await waits until there are n events of a kind and returns them.
 func (r *rig) await(n int, kind recording.ConnectionEvent) []recording.Connection {
 	r.t.Helper()
 	late := await.Context(r.t).Done()
@@ -131,7 +131,7 @@ func (r *rig) await(n int, kind recording.ConnectionEvent) []recording.Connectio
 	}
 }
 
-// end ends the fleet and returns what its record counts.
+// end stops the fleet and returns its totals.
 func (r *rig) end() traffic.FleetTotals {
 	r.t.Helper()
 	r.stop()
@@ -145,7 +145,7 @@ func (r *rig) end() traffic.FleetTotals {
 	return r.tap.Fleet()
 }
 
-// replicas starts istiods and returns the order that says they are ready.
+// replicas starts n fake istiods and returns them with the control line that marks them Ready.
 func replicas(t testing.TB, n int, age, grace time.Duration, mesh ...string) ([]*xdstest.Istiod, string) {
 	t.Helper()
 	var all []*xdstest.Istiod
