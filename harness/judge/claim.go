@@ -34,10 +34,13 @@ type Check interface {
 	Series() []string
 }
 
+// livenessReader is a Check that reads some series only to confirm that a component was running.
+type livenessReader interface{ witnesses() []string }
+
 // CheckedSeries returns the series that c makes assertions about. It omits those that c reads only
 // to confirm that a component was running.
 func Subjects(c Check) []string {
-	w, ok := c.(interface{ witnesses() []string })
+	w, ok := c.(livenessReader)
 	if !ok {
 		return c.Series()
 	}
