@@ -50,12 +50,12 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-// corpusCase is one case: a recording, and questions about it.
+// corpusCase is one test case: a recording and the expected results.
 type corpusCase struct {
 	name  string
 	defs  []series.Definition
 	facts []corpusFact
-	// seq is the next interval of each client of the workload.
+	// seq is the next bin number of each traffic client.
 	seq       map[string]int64
 	end       float64
 	claims    []judge.Claim
@@ -63,8 +63,7 @@ type corpusCase struct {
 	questions []question
 }
 
-// corpusFact is a fact with the place in the store's order that was given for
-// it; 0 takes the next.
+// corpusRecord is a record with its resourceVersion. Zero assigns the next one.
 type corpusFact struct {
 	recording.Fact
 	rv uint64
@@ -148,7 +147,7 @@ func parseCorpus(file, text string) (cases []*corpusCase, err error) {
 	return p.cases, nil
 }
 
-// corpusError is an error with its place in the file.
+// corpusError is a parse error with its file and line.
 type corpusError string
 
 func (e corpusError) Error() string { return string(e) }
@@ -300,7 +299,7 @@ func (p *parser) span() (from, to time.Duration) {
 	return secs(x), secs(y)
 }
 
-// source reads a series with its points; a state has a resource of its name.
+// source parses a series and its points. A state series gets a resource with the same name.
 func (p *parser) source(c *corpusCase, verb string) {
 	name := p.next("a name")
 	def := series.Definition{Name: name}
@@ -337,8 +336,8 @@ func (p *parser) source(c *corpusCase, verb string) {
 	}
 }
 
-// part reads a series off one of the values that a state's texts list, so that
-// several series change with one version of one object.
+// part parses a series that selects one item from a state's list of values, so that one object
+// version can change several series.
 func (p *parser) part(c *corpusCase) {
 	name := p.next("a name")
 	p.expect("=")
@@ -352,7 +351,7 @@ func (p *parser) part(c *corpusCase) {
 	}}})
 }
 
-// total reads objects that come and go, and the series that counts them.
+// total parses objects that are created and deleted, and a series that counts them.
 func (p *parser) total(c *corpusCase) {
 	name := p.next("a name")
 	c.defs = append(c.defs, series.Definition{Name: name, Sum: &series.SumOfObjects{Resource: name, Value: func(*series.View) (float64, bool) { return 1, true }}})
@@ -367,7 +366,7 @@ func (p *parser) total(c *corpusCase) {
 	}
 }
 
-// version takes #VERSION off the next word, 0 if there is none.
+// version removes #VERSION from the next word and returns it, or 0 if there is none.
 func (p *parser) version() uint64 {
 	i := strings.LastIndex(p.words[0], "#")
 	if i <= 0 {
@@ -381,7 +380,7 @@ func (p *parser) version() uint64 {
 	return n
 }
 
-// limits reads LOW..HIGH; what is missing is infinite.
+// limits reads LOW..HIGH. A missing bound is infinite.
 func (p *parser) limits() (low, high float64) {
 	word := p.next("LOW..HIGH")
 	a, b, ok := strings.Cut(word, "..")
@@ -399,7 +398,7 @@ func (p *parser) limits() (low, high float64) {
 	return low, high
 }
 
-// signs reads the times at which a part gave signs of life.
+// heartbeats parses the times of a component's heartbeats.
 func (p *parser) signs(c *corpusCase) {
 	part := p.next("a part")
 	for len(p.words) > 0 {
@@ -589,7 +588,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 	})
 }
 
-// rules are toy models for paths, by name.
+// rules holds toy models for StatePath checks, by name.
 var rules = map[string]func() judge.Walk{
 	"rising": func() judge.Walk {
 		return moves(func(before, now []series.Value) error {
@@ -629,7 +628,7 @@ var rules = map[string]func() judge.Walk{
 	},
 }
 
-// moves walks along the pairs of neighbours.
+// moves returns a validator that applies allowed to each pair of consecutive states.
 func moves(allowed func(before, now []series.Value) error) judge.Walk {
 	var before []series.Value
 	return func(state []series.Value) error {
@@ -681,7 +680,7 @@ func says(objects []string, why string) string {
 	return out
 }
 
-// verdict asks for the judgement of all claims and guards above it.
+// verdict parses the expected verdict for all preceding claims and guards.
 func (p *parser) verdict(c *corpusCase, line string) {
 	var gate judge.Gate
 	for len(p.words) > 0 {

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// requests reads a client's intervals of equal length and equal numbers.
+// requests parses a series of request bins with equal length and counts.
 func (p *parser) requests(c *corpusCase) {
 	client := p.next("a client")
 	from, to := p.span()
@@ -21,7 +21,7 @@ func (p *parser) requests(c *corpusCase) {
 	one := recording.Traffic{Client: client}
 	for len(p.words) > 0 {
 		switch {
-		case p.accept("due"): // where it is not the sum
+		case p.accept("due"): // overrides the sum of the outcomes
 			one.Due = int64(p.number())
 			continue
 		case p.accept("late"):
@@ -57,7 +57,7 @@ func (p *parser) outcome(tr *recording.Traffic) int64 {
 	return n
 }
 
-// traffic reads a series off a client's requests.
+// traffic parses a series derived from a client's requests.
 func (p *parser) traffic(c *corpusCase) {
 	from := &series.FromTraffic{}
 	def := series.Definition{Name: p.next("a name"), Traffic: from}
@@ -77,7 +77,7 @@ func (p *parser) traffic(c *corpusCase) {
 	c.defs = append(c.defs, def)
 }
 
-// aim reads CLIENT VERSION[/TARGET...].
+// requestTarget reads CLIENT VERSION[/TARGET...].
 func (p *parser) aim() judge.Aim {
 	client := p.next("a client")
 	parts := strings.Split(p.next("a version"), "/")

@@ -12,8 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// verdict judges a small recording whose numbers, notes and cuts reach every
-// field of a verdict.
+// verdict judges a small recording whose values, notes and gaps fill every field of a Verdict.
 func verdict(t *testing.T) judge.Verdict {
 	t.Helper()
 	c := &corpusCase{end: 10}

@@ -18,15 +18,14 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// canary is what the requests of the tests are meant for.
+// canary selects the requests that these tests count.
 var canary = judge.Aim{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
 
-// delivered reads the weight that is delivered.
+// delivered defines the series of the delivered weight.
 var delivered = series.Definition{Name: "w", Sample: &series.FromSample{Series: "w", Resource: recording.Delivered}}
 
-// rollout is a client's requests during a rollout: 100 ms intervals of n
-// requests, and a weight that changes every second. share is the part that v2
-// answers at a weight, 0 to 1.
+// rollout simulates a client's requests in 100 ms bins of n requests, with a weight that changes
+// every second. share returns the fraction that v2 serves at a weight.
 func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(weight int) float64) *series.Set {
 	t.Helper()
 	var facts []recording.Fact
@@ -70,9 +69,8 @@ func eval(t testing.TB, c judge.Check, set *series.Set) judge.Finding {
 
 func inProportion(weight int) float64 { return float64(weight) / 100 }
 
-// TestShareRarelyBreaksOnTheTrueShare: of 400 rollouts that are as the weights
-// say, at a level of 90 % at most 40 may break. That 60 do has a probability
-// below 1e-3 even where each breaks with the full 10 %; the seed is fixed.
+// At a confidence level of 90 %, about 40 of 400 correct rollouts may break the claim. The
+// probability of 60 is below 1e-3 even if each breaks with the full 10 %. The seed is fixed.
 func TestShareRarelyBreaksOnTheTrueShare(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -92,8 +90,7 @@ func TestShareRarelyBreaksOnTheTrueShare(t *testing.T) {
 	}
 }
 
-// TestShareBreaksOnAShareThatIsOff: with twice the requests that it takes to tell
-// a share that is off by some points, one that is off by twice as much breaks it.
+// With twice the required sample size, a deviation of twice the resolution must break the claim.
 func TestShareBreaksOnAShareThatIsOff(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -132,8 +129,7 @@ func TestNoNumberOfRequestsTellsNothingApart(t *testing.T) {
 	}
 }
 
-// TestAgreeRarelyBreaksOnTrueShares: sliding windows are many, and their level is
-// shared among them.
+// The many sliding windows share one confidence level, so false alarms stay rare.
 func TestAgreeRarelyBreaksOnTrueShares(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))
@@ -165,7 +161,7 @@ func TestAgreeFindsHowLongAnswersLag(t *testing.T) {
 			rt.Fatalf("%s, %+v", f.Observed, f.Disagreements)
 		}
 		d := f.Disagreements[0]
-		// Its end is known to the grain of the window only, which is 1 s.
+		// The end is only as precise as the sliding window, which is 1 s.
 		if want := float64(lag) / 10; math.Abs(d.FromSec-2) > 0.01 || d.ForSec > want+0.01 || d.ForSec < want-1 || d.Cause != judge.Unexplained {
 			rt.Errorf("%+v, want 2 s and %g s", d, want)
 		}
@@ -239,7 +235,7 @@ func tell(m judge.MeasureResult) string {
 	return b.String()
 }
 
-// corpusSet reads a recording that is told in the language of the corpus.
+// corpusSet builds a recording from lines in the corpus language.
 func corpusSet(t testing.TB, lines ...string) *series.Set {
 	t.Helper()
 	p := &parser{file: "f", cases: []*corpusCase{{seq: map[string]int64{}}}}

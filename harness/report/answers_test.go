@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// verdictOf has claims and guards with these results.
+// verdictOf returns a verdict whose claims and guards have the given statuses.
 func verdictOf(o judge.Outcome, claims, guards []judge.Status) judge.Verdict {
 	v := judge.Verdict{Outcome: o}
 	for _, s := range claims {
@@ -100,7 +100,7 @@ func TestTheLastLineCountsBothAnswers(t *testing.T) {
 	}
 }
 
-// Neither a colour nor its absence may make one answer of two.
+// Prediction and safety must stay distinguishable, with or without colour.
 func TestEachAnswerHasAColorOfItsOwn(t *testing.T) {
 	var b strings.Builder
 	if err := LastLine(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})}, 0, TextOptions{Color: true}); err != nil {

@@ -54,7 +54,7 @@ func TestACampaignIsAsWholeAsItsRuns(t *testing.T) {
 	}
 }
 
-// What a run's series would show is kept where they are not.
+// The page must be the same if a run has only its cached sparkline and no series.
 func TestACourseOutlivesItsSeries(t *testing.T) {
 	t.Parallel()
 	r := passing(t)

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// tape writes a synthetic recording fact by fact, so that the reports under
-// test see what a real run would give them.
+// recordingBuilder writes a synthetic recording, so that the reports under test get the same input
+// as from a real run.
 type tape struct {
 	t  testing.TB
 	w  *recording.Writer
@@ -76,7 +76,7 @@ func (tp *tape) log(sec float64, format string, args ...any) {
 	tp.fact(recording.Fact{T: at9(sec), Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
 }
 
-// run ends the tape, reads it and judges it.
+// run closes the recording, reads it back and judges it.
 func (tp *tape) run(end float64, p judge.Prediction, gate judge.Gate) Run {
 	tp.t.Helper()
 	if err := tp.w.Close(at9(end)); err != nil {
@@ -154,7 +154,7 @@ func definitions() []series.Definition {
 	}
 }
 
-// overload is how many times its share the busiest version's pods get.
+// overload returns the load per pod of the busiest version, relative to normal.
 func overload(in []float64) float64 {
 	v1 := in[0] / 100
 	if in[3] == 1 {
@@ -171,7 +171,7 @@ func upTo(n int) []float64 {
 	return out
 }
 
-// prediction of the rollback-window scenario for argo-rollouts 1.8.
+// prediction returns the prediction of the rollback-window scenario for Argo Rollouts 1.8.
 func prediction() judge.Prediction {
 	window := series.Window{From: "roll back", To: "stay quiet"}
 	source := func(at string) []string { return []string{"argo-rollouts v1.8.2 " + at} }
@@ -217,9 +217,9 @@ func prediction() judge.Prediction {
 	}
 }
 
-// quirk is how a variant of the run differs from the predicted one.
+// runVariant describes how a test run differs from the predicted one.
 type quirk struct {
-	// weights overrides the way back from 100 to 0.
+	// back records the weight's return from 100 to 0.
 	back func(*tape)
 	gap  *recording.Gap
 	// faultAt ends the run early.
@@ -289,7 +289,7 @@ var reportGuards = judge.Gate{Claims: "fail", Guards: "report"}
 
 const cell = "rollback-window/argo-rollouts=v1.8.2"
 
-// The variants that every format is tested with.
+// passing and the following functions return the runs that every format is tested with.
 
 func passing(t testing.TB) Run {
 	return rollback(t, header(cell, 1), quirk{back: straightBack}).run(36.2, prediction(), reportGuards)
@@ -312,7 +312,7 @@ func invalid(t testing.TB) Run {
 	return rollback(t, header(cell, 4), quirk{faultAt: 19.7}).run(20.1, prediction(), reportGuards)
 }
 
-// hostile carries mark-up, quotes, pipes and terminal codes wherever a text can stand.
+// hostile returns a run with markup, quotes, pipes and terminal codes in every text field.
 func hostile(t testing.TB) Run {
 	const evil = "\"><script>alert('1')</script>|`*\x1b[31m]]>\n&amp;"
 	h := header(cell, 5)

@@ -13,15 +13,15 @@ import (
 
 const gatewayClient = "grpc"
 
-// canaryWeights are those of the rollout with traffic, by second.
+// canaryWeights lists the weight changes of the run with traffic, by second.
 var canaryWeights = []struct {
 	at     float64
 	weight int
 }{{6, 5}, {14, 20}, {24, 50}, {40, 100}}
 
-// measuredRun is a canary rollout under 300 requests per second: at 50 % the
-// canary has no ready pod for 3 s, the stream from istiod is down over the last
-// step, and nobody knows why the answers are off for 2 s.
+// measuredRun returns a canary rollout at 300 requests per second. At 50 % the canary has no ready
+// pod for 3 s, the istiod stream is down during the last step, and the share is wrong for 2 s
+// without a recorded cause.
 func measuredRun(t testing.TB) Run {
 	h := header("canary-traffic/argo-rollouts=v1.8.2", 1)
 	h.Scenario, h.Drill, h.Params, h.Guards = "canary-traffic", "canary-traffic", nil, nil
@@ -58,7 +58,7 @@ func (tp *tape) delivered(sec float64, weight int) {
 	tp.fact(recording.Fact{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
 }
 
-// answeredShare is the share that v2 answers at a time.
+// servedShare returns the fraction of requests that v2 serves at a time.
 func answeredShare(sec float64) float64 {
 	share := 0.0
 	for i, w := range canaryWeights {
@@ -76,7 +76,7 @@ func answeredShare(sec float64) float64 {
 	return share
 }
 
-// requests are 30 in each tenth of a second.
+// requests records 30 requests per 100 ms.
 func (tp *tape) requests(rng *rand.Rand, from, to float64) {
 	for i := int(math.Round(from * 10)); i < int(math.Round(to*10)); i++ {
 		sec, canary := float64(i)/10, int64(0)

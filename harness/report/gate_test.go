@@ -15,11 +15,11 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
-// compared is a comparison with one cell of each kind.
+// compared returns a comparison with one cell of each kind.
 func compared() compare.Comparison {
 	cell := func(name string) compare.Cell {
 		guard := judge.Held
-		if name == "worse" || name == "same" { // that of the latter is no news
+		if name == "worse" || name == "same" { // the guard of "same" was already broken before
 			guard = judge.Broken
 		}
 		return compare.Cell{

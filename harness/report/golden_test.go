@@ -9,12 +9,12 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
-// variants are all outcomes, in the order of the exit codes.
+// variants returns one run for each outcome.
 func variants(t testing.TB) map[string]Run {
 	return map[string]Run{"pass": passing(t), "fail": failing(t), "inconclusive": inconclusive(t), "invalid": invalid(t)}
 }
 
-// withTraffic are the variants and a run whose requests were measured.
+// withTraffic returns the variants and a run with traffic statistics.
 func withTraffic(t testing.TB) map[string]Run {
 	out := variants(t)
 	out["measured"] = measuredRun(t)
@@ -25,8 +25,8 @@ func runs(t testing.TB) []Run { return []Run{passing(t), failing(t), inconclusiv
 
 func verdicts(t testing.TB) []judge.Verdict { return verdictsOf(runs(t)) }
 
-// many are more runs than are all told in full: one has nothing to look at, and
-// one has parameters of its own.
+// many returns more than MaxDetailedRuns runs. One needs no attention, and one has changed
+// parameters.
 func many(t testing.TB) []Run {
 	safe, changed := passing(t), failing(t)
 	safe.Verdict.Cell, safe.Verdict.Guards = "rollback-window/safe", nil
@@ -34,7 +34,7 @@ func many(t testing.TB) []Run {
 	return append(runs(t), safe, changed)
 }
 
-// onVerdicts makes a format of verdicts one of runs.
+// onVerdicts adapts a renderer of verdicts to take runs.
 func onVerdicts(render func(io.Writer, []judge.Verdict) error) func(io.Writer, []Run) error {
 	return func(w io.Writer, rs []Run) error { return render(w, verdictsOf(rs)) }
 }

@@ -22,7 +22,7 @@ import (
 
 var pages = flag.String("pages", "", "write the HTML of the test runs into this directory")
 
-// TestWritePages is for looking at the pages in a browser.
+// TestWritePages writes the pages to the -pages directory for inspection in a browser.
 func TestWritePages(t *testing.T) {
 	if *pages == "" {
 		t.Skip("no -pages directory given")
@@ -130,7 +130,7 @@ func TestPageSaysWhatMatters(t *testing.T) {
 	}
 }
 
-// plainText is what a reader without script and style gets, titles included.
+// plainText returns the page's text without scripts and styles, including title attributes.
 func plainText(t *testing.T, page []byte) string {
 	var b strings.Builder
 	elements(t, page, func(n *html.Node, attr map[string]string) {
@@ -144,7 +144,7 @@ func plainText(t *testing.T, page []byte) string {
 			}
 		}
 	})
-	// A note's words are split over elements; a break opportunity is no space.
+	// A note's text spans several elements, and <wbr> must not become a space.
 	whole := regexp.MustCompile(`<wbr>|<b>|</b>`).ReplaceAll(page, nil)
 	return b.String() + string(regexp.MustCompile(`<[^>]*>`).ReplaceAll(whole, []byte(" ")))
 }
@@ -192,7 +192,7 @@ func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 	}
 }
 
-// long is a run whose series changes 5,000 times and follows no prediction.
+// long returns a run whose series changes 5,000 times and follows no prediction.
 func long(t testing.TB) Run {
 	tp := newTape(t, header("long", 1))
 	tp.step(0, 500, "roll back", "", func() {
@@ -231,7 +231,7 @@ func TestLongSeriesStaySane(t *testing.T) {
 	}
 }
 
-// TestTextHasContrast holds every text colour against its ground: WCAG AA asks for 4.5.
+// TestTextHasContrast checks every text colour against its background. WCAG AA requires 4.5.
 func TestTextHasContrast(t *testing.T) {
 	css, err := assets.ReadFile("report.css")
 	if err != nil {
@@ -294,8 +294,8 @@ func TestRareLinesAreDrawnWhereThereIsSomething(t *testing.T) {
 	}
 }
 
-// TestMeasuredLinesHaveTheirInterval: the band is one closed area around the
-// line, and the read-out gives its ends.
+// The confidence band must be one closed area around the line, and the hover text must give its
+// bounds.
 func TestMeasuredLinesHaveTheirInterval(t *testing.T) {
 	r := measuredRun(t)
 	c, err := newChart(r)

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// GitLab and Jenkins know a case by its class and name, and not by its suite.
+// GitLab and Jenkins identify a test case by its class and name, not by its suite.
 func TestCellsStayApartWhereSuitesAreNotShown(t *testing.T) {
 	var vs []judge.Verdict
 	for _, cell := range []string{"rollback-window[argo-rollouts=v1.8.2]", "rollback-window[argo-rollouts=v1.8.3]"} {
@@ -27,7 +27,7 @@ func TestCellsStayApartWhereSuitesAreNotShown(t *testing.T) {
 			} else {
 				seen[key] = true
 			}
-			// As Jenkins splits it (hudson.tasks.junit.CaseResult).
+			// Split the class as Jenkins does (hudson.tasks.junit.CaseResult).
 			dot := strings.LastIndex(c.Class, ".")
 			if pkg, class := c.Class[:max(dot, 0)], c.Class[dot+1:]; pkg != s.Name || class != "rollback-window" {
 				t.Errorf("Jenkins shows %q as %q and %q", c.Class, pkg, class)

@@ -42,7 +42,7 @@ func TestSARIFFollowsItsSchema(t *testing.T) {
 	}
 }
 
-// sarifSchema is the constant of go-sarif.
+// sarifSchema returns the SARIF JSON schema from the go-sarif module's source.
 func sarifSchema(t *testing.T) string {
 	t.Helper()
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "github.com/owenrumney/go-sarif/v3/pkg/report/v210/sarif").Output()

@@ -13,7 +13,7 @@ import (
 func TestSearch(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		answers string // of each version: s the same, d differs, - not told
+		answers string // per version: s is the same, d differs, - is inconclusive
 		want    Found
 		trials  int
 	}{
@@ -66,7 +66,7 @@ func TestInOrder(t *testing.T) {
 
 func TestSearchTellsWhatItLeftOut(t *testing.T) {
 	t.Parallel()
-	const answers = "sdsssddd" // 3 is tried first, and then those after it
+	const answers = "sdsssddd" // version 3 is tried first, then only later ones
 	got, err := Search(len(answers), func(i int) (Answer, error) {
 		return map[byte]Answer{'s': Same, 'd': Differs}[answers[i]], nil
 	})
@@ -86,8 +86,8 @@ func TestSearchEndsWithAnError(t *testing.T) {
 	}
 }
 
-// Whatever is not told: the version that is found lies where the difference begins,
-// no version is tried twice, and what is left between is nothing but what was not told.
+// For any set of inconclusive versions, the result brackets the first difference, no version is
+// tried twice, and only inconclusive versions remain in between.
 func TestSearchFindsWhereItBegins(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

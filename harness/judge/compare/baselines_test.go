@@ -18,7 +18,7 @@ import (
 
 const baselines = "../../../results/baselines/"
 
-// recorded judges the recordings whose directories match.
+// recorded judges the recordings in the directories that match pattern.
 func recorded(t testing.TB, pattern string) []compare.Run {
 	t.Helper()
 	dirs, err := filepath.Glob(pattern)
@@ -40,10 +40,9 @@ func recorded(t testing.TB, pattern string) []compare.Run {
 	return out
 }
 
-// What is known of the releases of Argo Rollouts from their sources: by Services they
-// do the same, by subsets v1.8.2 and those from v1.9 on wait for all of their first
-// pods (rollout/trafficrouting/istio/istio.go:323 at v1.8.2, :356 at v1.9.2, gone
-// at v1.8.3).
+// According to the Argo Rollouts sources, all releases behave the same with Service routing. With
+// subset routing, v1.8.2 and v1.9 or later wait for all of their first pods
+// (rollout/trafficrouting/istio/istio.go:323 at v1.8.2, :356 at v1.9.2, removed at v1.8.3).
 func TestReleasesDifferAsTheirSourcesSay(t *testing.T) {
 	t.Parallel()
 	const later = "claim exposure: 100, first at 2 available | 100, first at 1 available (model, known)"
@@ -86,8 +85,8 @@ func TestReleasesDifferAsTheirSourcesSay(t *testing.T) {
 	}
 }
 
-// The repetitions of real istiods, whose every number is measured, do not differ from
-// each other, however they are parted.
+// Repetitions on real istiod, where every number is measured, must show no difference however they
+// are split into two sides.
 func TestHalvesOfOneVersionDoNotDiffer(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"restart-all-at-once-?", "scale-out-three-to-six-?", "mass-eviction-six-of-eight-?"} {
@@ -115,8 +114,8 @@ func TestHalvesOfOneVersionDoNotDiffer(t *testing.T) {
 	}
 }
 
-// The same release twice, recorded on different days, is a gate's false alarm if it is
-// any: cells that have several recordings are gated pair by pair.
+// Two recordings of the same release must pass the gate, even if made on different days. The test
+// gates every pair of recordings of a cell.
 func TestOneReleaseAgainstItselfGivesNoAlarm(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -139,7 +138,7 @@ func oneReleaseAgainstItself(t *testing.T, pairs *atomic.Int32) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if len(sides.Cells) == 0 { // their parameters are not the same
+					if len(sides.Cells) == 0 { // their parameters differ
 						continue
 					}
 					pairs.Add(1)
@@ -153,8 +152,8 @@ func oneReleaseAgainstItself(t *testing.T, pairs *atomic.Int32) {
 	}
 }
 
-// repeated are the recordings of cells of Argo Rollouts on simulated pods of which there
-// are several, by cell: baselines, and those that were made again on another day.
+// repeated returns, by cell, the Argo Rollouts recordings on simulated pods that exist more than
+// once: the baselines and those recorded again on another day.
 func repeated(t *testing.T) map[string][]string {
 	t.Helper()
 	all := map[string][]string{}
@@ -177,7 +176,7 @@ func repeated(t *testing.T) map[string][]string {
 	return all
 }
 
-// BenchmarkSides compares two campaigns of 60 recordings each, which are judged before.
+// BenchmarkSides compares two campaigns of 60 recordings each. Judging them is not timed.
 func BenchmarkSides(b *testing.B) {
 	one := recorded(b, baselines+"rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-*")
 	var old, new []compare.Run

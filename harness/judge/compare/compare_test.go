@@ -16,12 +16,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// told is a run as the tests write it: a line for each series with its VALUE@SECOND,
-// "step NAME FROM..TO", or "claim ID PREDICTED OBSERVED STATUS about SERIES,...", or
-// "guard ID EXPECTED WORST STATUS", whose limit is 1.
+// runSpec describes a run in text. Each line is a series with its VALUE@SECOND points, "step NAME
+// FROM..TO", "claim ID PREDICTED OBSERVED STATUS about SERIES,...", or "guard ID EXPECTED WORST
+// STATUS". A guard's limit is 1.
 type told string
 
-// at shifts a run by so many seconds: it must not matter.
+// run builds the run, shifted by some seconds. The shift must not affect a comparison.
 func (lines told) run(t *testing.T, shift float64) compare.Run {
 	t.Helper()
 	r := compare.Run{Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: judge.Pass}}
@@ -100,7 +100,7 @@ func state(name string) series.Definition {
 	}}}
 }
 
-// times repeats a run, each repetition a bit later than the one before.
+// times returns n repetitions of a run, each slightly later than the previous one.
 func times(t *testing.T, n int, lines told) []compare.Run {
 	t.Helper()
 	var out []compare.Run
@@ -114,8 +114,7 @@ func TestSides(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		a, b []compare.Run
-		// want has a line for each difference; those that the runs are too few to tell
-		// begin with "?", what varies with "~".
+		// want has one line per difference. "?" marks an unsettled one and "~" a variation.
 		want   string
 		enough int
 	}{

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// found is a finding of a Rollout in a file, with how much too much it is.
+// newFinding returns an overload finding with the given worst value and a limit of 1.
 func found(situation, rollout, file string, worst float64) Finding {
 	return Finding{
 		Situation: situation, Rollout: rollout, Manifest: Place{file, 1}, Decided: Place{file, 7}, Harms: []Harm{{Guard: "overload", Worst: worst, Limit: 1}},
@@ -30,15 +30,16 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		annotation, manifest, decider string
 		accepted, note                string
 	}{
-		"an annotation":              {"rollback: we roll forward", "", "", "we roll forward", ""},
-		"one of several":             {"abort: rare; rollback: we roll forward", "", "", "we roll forward", ""},
-		"a comment of its file":      {"", "a: b\n  # reckon.dev/accept: rollback: we roll forward\r\n", "", "we roll forward", ""},
-		"one where it is decided":    {"", "", "# reckon.dev/accept: \"rollback: all do\"", "all do", ""},
-		"of another situation":       {"abort: rare", "", "", "", ""},
-		"without a reason":           {"rollback", "", "", "", `annotation of shop/pay: reckon.dev/accept: rollback has no reason, and so accepts nothing: write "rollback: why"`},
-		"with an empty one":          {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback has no reason"},
-		"of an unknown situation":    {"rolback: x", "", "", "", `there is no situation "rolback", did you mean "rollback"?`},
-		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""}, // which the object would have
+		"an annotation":           {"rollback: we roll forward", "", "", "we roll forward", ""},
+		"one of several":          {"abort: rare; rollback: we roll forward", "", "", "we roll forward", ""},
+		"a comment of its file":   {"", "a: b\n  # reckon.dev/accept: rollback: we roll forward\r\n", "", "we roll forward", ""},
+		"one where it is decided": {"", "", "# reckon.dev/accept: \"rollback: all do\"", "all do", ""},
+		"of another situation":    {"abort: rare", "", "", "", ""},
+		"without a reason":        {"rollback", "", "", "", `annotation of shop/pay: reckon.dev/accept: rollback has no reason, and so accepts nothing: write "rollback: why"`},
+		"with an empty one":       {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback has no reason"},
+		"of an unknown situation": {"rolback: x", "", "", "", `there is no situation "rolback", did you mean "rollback"?`},
+		// not a comment, so it applies only to its object
+		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""},
 		"a word in the middle of it": {"", "# see reckon.dev/accept for more", "", "", ""},
 	} {
 		f := found("rollback", "shop/pay", "pay.yaml", 3)
@@ -104,7 +105,7 @@ func TestCausesAreWhatOneEditMends(t *testing.T) {
 	}
 }
 
-// TestFingerprintsOutliveEdits: else code scanning opens an alert again for each.
+// If a fingerprint changed with an unrelated edit, code scanning would open a new alert.
 func TestFingerprintsOutliveEdits(t *testing.T) {
 	t.Parallel()
 	of := func(change func(*Finding)) string {

@@ -43,10 +43,10 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-// side are the runs of a version under way.
+// side collects the runs of one version while a case is parsed.
 type side struct {
 	runs []compare.Run
-	// last is how many of them the lines that follow are about.
+	// last is the number of most recent runs that the following lines apply to.
 	last int
 }
 
@@ -93,7 +93,7 @@ func testCase(t *testing.T, body string) {
 	}
 }
 
-// begin adds runs: "x3 fail".
+// begin adds runs from a line such as "x3 fail".
 func (s *side) begin(t *testing.T, words []string) {
 	t.Helper()
 	n, outcome := 1, judge.Pass
@@ -113,7 +113,7 @@ func (s *side) begin(t *testing.T, words []string) {
 	s.last = n
 }
 
-// tell adds to the runs that were begun last.
+// addResult applies one line to the most recently added runs.
 func (s *side) tell(t *testing.T, what, rest string) {
 	t.Helper()
 	for i := len(s.runs) - s.last; i < len(s.runs); i++ {
@@ -136,7 +136,7 @@ func (s *side) tell(t *testing.T, what, rest string) {
 			v.Guards = append(v.Guards, g)
 		case "step":
 			name, seconds, _ := strings.Cut(rest, " ")
-			// A bit longer with every run: no two take the same time.
+			// Make each run slightly longer, so that no two durations are equal.
 			s.runs[i].Set = read(t, step(name, "begin", 1), step(name, "end", 1+number(t, seconds)+float64(i)/100))
 		default:
 			t.Fatalf("%s is not understood", what)

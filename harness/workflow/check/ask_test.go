@@ -22,7 +22,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// elsewhere are scenarios about a Rollout that no situation asks, with the reason.
+// uncoveredScenarios lists the Rollout scenarios that no rule uses, with the reason.
 var elsewhere = map[string]string{
 	"rollback-window-abort": "an abort inside the window is undone: it ends as the rollback does",
 	"canary-abort":          "abort asks it of any steps",
@@ -34,7 +34,7 @@ var elsewhere = map[string]string{
 	"canary-routing":        "no manifest sets what it is about",
 }
 
-// TestEveryScenarioAboutARolloutIsAsked, or there is a reason why it is not.
+// Every Rollout scenario must be used by a rule or be listed in uncoveredScenarios.
 func TestEveryScenarioAboutARolloutIsAsked(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
@@ -45,7 +45,7 @@ func TestEveryScenarioAboutARolloutIsAsked(t *testing.T) {
 	}
 }
 
-// specs are Rollouts as people write them, and worse.
+// specs generates both typical and unusual Rollout specs.
 func specs(t *rapid.T) *specimen {
 	step := rapid.Custom(func(t *rapid.T) v1alpha1.CanaryStep {
 		if rapid.Bool().Draw(t, "pause") {
@@ -75,8 +75,8 @@ func specs(t *rapid.T) *specimen {
 	return newSpecimen(bare(spec))
 }
 
-// TestQuickAnswersAreThoseOfCheckAndPredict: scenarios that are asked by the thousand have a
-// way of their own.
+// Scenarios that are evaluated thousands of times have a fast path. It must agree with Check and
+// Predict.
 func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -124,8 +124,8 @@ func TestQuickAnswersAreThoseOfCheckAndPredict(t *testing.T) {
 	})
 }
 
-// TestProofsAskTheSame: what is printed is understood, and predicts the harm that it is to
-// prove, also where the Rollout's own file is not at hand.
+// A printed reproduction command must parse and must predict the same violations, even if the
+// Rollout has no manifest file of its own.
 func TestProofsAskTheSame(t *testing.T) {
 	t.Parallel()
 	const file = "../../../manifests/examples/checkout.yaml"
@@ -176,7 +176,7 @@ func TestProofsAskTheSame(t *testing.T) {
 	}
 }
 
-// TestThePageHasAllSituations, in the words of the table.
+// docs/check.md must list every rule with the wording of RolloutRules.
 func TestThePageHasAllSituations(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/check.md")

@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// thousands writes a fleet of so many Rollouts, a file each: nine lists of steps, of which one
-// is the most common, sizes as people choose them, and an autoscaler for every other one.
+// writeRollouts writes n Rollouts, one per file. They use nine lists of steps, one of them
+// dominant, and realistic replica counts. Every second one has an HPA.
 func thousands(b *testing.B, n int) string {
 	b.Helper()
 	dir := b.TempDir()
@@ -51,7 +51,7 @@ func thousands(b *testing.B, n int) string {
 	return dir
 }
 
-// BenchmarkCheck is a whole check, from files to findings.
+// BenchmarkCheck measures a whole check, from files to findings.
 func BenchmarkCheck(b *testing.B) {
 	for _, n := range []int{1, 100, 10000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
@@ -69,8 +69,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// BenchmarkBesideLinters times whole programs on the same files: $RECKON, and the linters
-// that are in PATH.
+// BenchmarkBesideLinters times $RECKON and the linters in PATH on the same files.
 func BenchmarkBesideLinters(b *testing.B) {
 	programs := [][]string{
 		{os.Getenv("RECKON"), "check"},
@@ -86,7 +85,7 @@ func BenchmarkBesideLinters(b *testing.B) {
 				}
 				for b.Loop() {
 					cmd := exec.Command(p[0], append(p[1:], dir)...)
-					if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 1 { // findings
+					if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 1 { // exit code 1 means findings
 						b.Fatal(err)
 					}
 					b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
@@ -96,7 +95,8 @@ func BenchmarkBesideLinters(b *testing.B) {
 	}
 }
 
-// rolloutSchema is a directory with that of the CRD, so that kubeconform needs no network.
+// rolloutSchema returns a directory with the Rollout CRD's schema, so that kubeconform works
+// offline.
 func rolloutSchema(b *testing.B) string {
 	must := func(out []byte, err error) []byte {
 		if err != nil {

@@ -15,10 +15,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// releases has one of each group that the model tells apart.
+// releases has one release from each group that the model distinguishes.
 var releases = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
-// manifest is a Rollout with some fields of its spec and of its canary.
+// manifest returns a Rollout manifest with extra spec and canary fields.
 func manifest(name string, replicas int, spec, canary string) string {
 	return fmt.Sprintf(`apiVersion: argoproj.io/v1alpha1
 kind: Rollout
@@ -38,7 +38,7 @@ spec:
 `, name, replicas, spec, strings.ReplaceAll(canary, "\n", "\n      "))
 }
 
-// checked checks a file of manifests.
+// checked writes text to a file and returns the report of checking it.
 func checked(t testing.TB, version, text string) *findings.Report {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "web.yaml")
@@ -59,14 +59,14 @@ func checkedAt(t testing.TB, version string, o render.Options, paths ...string) 
 
 const window = "rollbackWindow: {revisions: 3}"
 
-// TestKnownHazardsAreFound: what each release makes of a Rollout, and what heals it.
+// TestKnownHazardsAreFound checks the findings and fixes of known unsafe Rollouts in each release.
 func TestKnownHazardsAreFound(t *testing.T) {
 	t.Parallel()
 	const rungs = "steps: [{setWeight: 10}, {pause: {}}, {setWeight: 50}, {pause: {}}, {setWeight: 80}, {pause: {}}]"
 	for name, c := range map[string]struct {
 		replicas     int
 		spec, canary string
-		want         map[string]string // by release: situation, harm and edit
+		want         map[string]string // rule, violation and fix, by release
 	}{
 		"a last weight of 100":  {20, window, "minPodsPerReplicaSet: 1\nsteps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]", all("rollback overload 20, limit 1.5: steps: delete setWeight 100")},
 		"100 alone":             {6, window, "steps: [{setWeight: 100}, {pause: {duration: 10m}}]", all("rollback overload 6, limit 1.5: steps: delete setWeight 100")},
@@ -104,7 +104,7 @@ func TestKnownHazardsAreFound(t *testing.T) {
 	}
 }
 
-// What no situation can be asked of has no findings of harm, and must not pass for that.
+// A Rollout that no rule supports has no violations, but it must not pass.
 func TestARolloutThatNothingCanBeAskedOfIsNotChecked(t *testing.T) {
 	t.Parallel()
 	for steps, want := range map[string]string{
@@ -127,7 +127,7 @@ func all(want string) map[string]string {
 	return out
 }
 
-// TestSaneRolloutsAreSafe: what people have who set none of the above.
+// Typical Rollouts without the risky fields above must have no findings.
 func TestSaneRolloutsAreSafe(t *testing.T) {
 	t.Parallel()
 	var all strings.Builder
@@ -147,7 +147,7 @@ func TestSaneRolloutsAreSafe(t *testing.T) {
 	}
 }
 
-// TestTheExampleOfAFleet: the chart below manifests, as docs/check.md has it.
+// TestExampleChart checks the chart in manifests/fleet, which docs/check.md shows.
 func TestTheExampleOfAFleet(t *testing.T) {
 	t.Parallel()
 	r := checkedAt(t, "v1.8.2", render.Options{Dir: "../../../manifests/fleet", Values: []string{"services/*/values.yaml"}}, "base")
@@ -164,7 +164,7 @@ func TestTheExampleOfAFleet(t *testing.T) {
 		}
 		golden.Check(t, "fleet."+format, []byte(b.String()))
 	}
-	// Each line is that of the text to edit.
+	// Each finding must point at the line to edit.
 	for _, f := range r.Findings {
 		text, err := os.ReadFile(filepath.Join("../../../manifests/fleet", f.Decided.File))
 		if err != nil {

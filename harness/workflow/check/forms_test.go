@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 )
 
-// TestFilesAsPeopleSaveThemGiveTheSameFindings as a clean one, whatever wrote them.
+// A file must give the same findings as a clean one, whichever editor or tool saved it.
 func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
 	t.Parallel()
 	one := manifest("pay", 20, window, "steps: [{setWeight: 5}, {pause: {duration: 10s}}, {setWeight: 100}]")
@@ -65,7 +65,7 @@ func TestFilesAsPeopleSaveThemGiveTheSameFindings(t *testing.T) {
 	}
 }
 
-// told are findings without their places.
+// findingTexts returns the findings as text, without their locations.
 func told(r *findings.Report) []string {
 	var out []string
 	for _, f := range r.Findings {
@@ -75,7 +75,7 @@ func told(r *findings.Report) []string {
 	return out
 }
 
-// TestWhatCannotBeCheckedIsAFinding: it may hide what a check is for.
+// Input that cannot be checked may hide a violation, so it must be a finding.
 func TestWhatCannotBeCheckedIsAFinding(t *testing.T) {
 	t.Parallel()
 	good := manifest("good", 3, "", "steps: []")

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/golden"
 )
 
-// TestThreeHundredServicesByCause: 224 inherit the steps of the example's chart, and 76 have their own.
+// Of 300 services, 224 inherit the steps of the example chart and 76 have their own.
 func TestThreeHundredServicesByCause(t *testing.T) {
 	t.Parallel()
 	dir, n := t.TempDir(), 0

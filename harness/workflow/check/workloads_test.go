@@ -15,7 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// own is a workload of eleven lines: replicas on the fifth, strategy on the sixth, the pod's fields on the tenth.
+// workloadManifest returns an 11-line manifest, with replicas on line 5, the strategy on line 6 and
+// the pod's fields on line 10.
 func own(kind, replicas, strategy, container string) string {
 	return fmt.Sprintf(`apiVersion: apps/v1
 kind: %s
