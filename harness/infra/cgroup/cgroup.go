@@ -1,10 +1,9 @@
-// Package cgroup gives a process of this machine a limit on CPU time that the kernel
-// enforces, as kubelets give it to containers, and reads what the kernel counts of it.
+// Package cgroup limits the CPU time of a local process, as the kubelet does for a container, and
+// reads the kernel's throttling counters.
 //
-// A group lies below that of this process, or below the nearest one above it where a
-// group with a limit can be made. Both versions of cgroups are served: with version 1
-// the thread that forks a child is in the group while it does, with version 2 the
-// child is made in it.
+// A new group is created under this process's cgroup, or under the nearest ancestor that allows CPU
+// limits. With cgroup v1, the forking thread joins the group while it forks the child. With cgroup
+// v2, the child is created directly in the group.
 package cgroup
 
 import (
@@ -20,30 +19,30 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// ErrUnsupported is wrapped where no limit can be set.
+// ErrUnsupported is wrapped by New when this machine does not allow setting a CPU limit.
 var ErrUnsupported = errors.New("no cgroup can be made here that limits CPU time")
 
-// advice is what to do then.
+// advice is the remedy printed with ErrUnsupported.
 const advice = "run as root, or under `systemd-run --user --scope -p Delegate=yes`, or on provider kind"
 
-// Stat is what the kernel counts.
+// Stat holds the kernel's CPU counters for a group.
 type Stat struct {
-	// Periods in which somebody asked for time, and Throttled those at whose end
-	// somebody waited.
+	// Periods counts the CFS periods in which the group was runnable. ThrottledPeriods counts those
+	// in which it was throttled.
 	Periods, Throttled int64
-	// Use is CPU time; Lost is for how long CPUs waited, all together.
+	// Usage is the CPU time consumed. ThrottledTime is the time spent throttled, summed over CPUs.
 	Use, Lost time.Duration
 }
 
-// Group is a cgroup of ours.
+// Group is a cgroup created by Reckon.
 type Group struct {
 	of   hierarchies
-	dirs []string // one, or with version 1 one for limits and one for use
+	dirs []string // one directory; with cgroup v1, possibly a second for cpuacct
 }
 
-// New makes a group for one process, with so much CPU time in each period. It comes
-// before others where CPUs are short, so that nothing but its limit holds it up. Groups
-// of that kind whose maker is gone are removed.
+// New creates a group for one process, with quota of CPU time per period. The group has the maximum
+// CPU weight, so that only its limit slows it down on a busy machine. New also removes groups whose
+// creator has exited.
 func New(name string, quota, period time.Duration) (*Group, error) {
 	of, err := find("/proc/self")
 	if err != nil {
@@ -60,8 +59,8 @@ func New(name string, quota, period time.Duration) (*Group, error) {
 	return g, nil
 }
 
-// ours begins the names of our groups, followed by who made it: what is left of one
-// that was killed is known by that.
+// groupPrefix starts the name of every Reckon group. The creator's identity follows it, so that
+// groups left by a killed process can be recognized.
 const ours = "reckon-"
 
 func prefix(owner process.Identity) string {
@@ -86,8 +85,8 @@ func (g *Group) make(name string, quota, period time.Duration) error {
 
 type setting struct{ file, value string }
 
-// settings are the limit and the greatest weight that there is, in the order in which
-// they are written: a quota is of the period that is set.
+// settings returns the CPU limit and the maximum weight in the order they must be written: the
+// period comes first, because the quota refers to it.
 func settings(version int, quota, period time.Duration) []setting {
 	of := func(d time.Duration) string { return strconv.FormatInt(d.Microseconds(), 10) }
 	if version == 2 {
@@ -96,7 +95,7 @@ func settings(version int, quota, period time.Duration) []setting {
 	return []setting{{"cpu.cfs_period_us", of(period)}, {"cpu.cfs_quota_us", of(quota)}, {"cpu.shares", "262144"}}
 }
 
-// makeIn makes a directory in the first parent that takes it.
+// makeIn creates a directory in the first parent that allows it.
 func makeIn(parents []string, name string) (string, error) {
 	var errs []error
 	for _, parent := range parents {
@@ -111,8 +110,8 @@ func makeIn(parents []string, name string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// sweep removes groups whose maker is gone. Those that are in use stay, as the kernel
-// sees to.
+// removeOrphans removes groups whose creator has exited. The kernel refuses to remove groups that
+// are still in use.
 func sweep(parent string) {
 	left, err := filepath.Glob(filepath.Join(parent, ours+"*"))
 	if err != nil {
@@ -125,7 +124,7 @@ func sweep(parent string) {
 	}
 }
 
-// ownerOf reads the name of a group.
+// ownerOf parses the creator's identity from a group name.
 func ownerOf(name string) (process.Identity, bool) {
 	parts := strings.SplitN(strings.TrimPrefix(name, ours), "-", 3)
 	if len(parts) != 3 {
@@ -137,11 +136,11 @@ func ownerOf(name string) (process.Identity, bool) {
 	if err != nil || startErr != nil || selfErr != nil {
 		return process.Identity{}, false
 	}
-	return process.Identity{PID: pid, Start: start, Boot: self.Boot}, true // no group outlives its boot
+	return process.Identity{PID: pid, Start: start, Boot: self.Boot}, true // cgroups do not survive a reboot
 }
 
-// Start starts a child in the group. The function must fork it on the calling thread,
-// which must be locked, with the attributes.
+// Start starts a child process in the group. start must fork the child with the given attributes on
+// the calling thread, which must be locked.
 func (g *Group) Start(attributes *syscall.SysProcAttr, start func() error) error {
 	if g.of.version == 2 {
 		dir, err := os.Open(g.dirs[0])
@@ -153,14 +152,14 @@ func (g *Group) Start(attributes *syscall.SysProcAttr, start func() error) error
 		return start()
 	}
 	for _, dir := range g.dirs {
-		if err := write(dir, "tasks", "0"); err != nil { // the calling thread
+		if err := write(dir, "tasks", "0"); err != nil { // 0 means the calling thread
 			return errors.Join(err, g.leave())
 		}
 	}
 	return errors.Join(start(), g.leave())
 }
 
-// leave takes the calling thread back to where it was.
+// leave moves the calling thread back to its original cgroups.
 func (g *Group) leave() error {
 	var errs []error
 	for _, own := range g.of.own {
@@ -169,7 +168,7 @@ func (g *Group) leave() error {
 	return errors.Join(errs...)
 }
 
-// Stat reads what was counted so far.
+// Stat reads the group's current counters.
 func (g *Group) Stat() (Stat, error) {
 	raw, err := os.ReadFile(filepath.Join(g.dirs[0], "cpu.stat"))
 	if err != nil {
@@ -188,8 +187,8 @@ func (g *Group) Stat() (Stat, error) {
 	return s, err
 }
 
-// parseStat reads cpu.stat: names and numbers, of which version 2 has times in
-// microseconds and the use among them, and version 1 nanoseconds.
+// parseStat parses cpu.stat. cgroup v2 reports times in microseconds and includes the usage; v1
+// reports nanoseconds.
 func parseStat(text string, version int) (Stat, error) {
 	values := map[string]int64{}
 	for line := range strings.Lines(text) {
@@ -221,7 +220,7 @@ func (g *Group) Remove() error {
 	return errors.Join(errs...)
 }
 
-// write writes a file of a group, which must be there.
+// write writes to an existing cgroup control file.
 func write(dir, name, value string) error {
 	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY, 0)
 	if err != nil {

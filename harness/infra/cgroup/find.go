@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// hierarchies are where groups with a limit on CPU time are made.
+// hierarchies describes where groups with a CPU limit can be created.
 type hierarchies struct {
 	version int
-	// parents are directories in which a group may be made, the best first: one list,
-	// or with version 1 a second one where use is counted elsewhere.
+	// parents lists candidate parent directories, best first. With cgroup v1 there is a second list
+	// if cpuacct is mounted separately.
 	parents [][]string
-	// own are the groups of this process, one for each list.
+	// own holds this process's cgroup for each list in parents.
 	own []string
 }
 
-// find reads which ones there are from the files of a process in /proc.
+// findHierarchies reads the cgroup hierarchies from a process's directory in /proc.
 func find(proc string) (hierarchies, error) {
 	mounts, err := os.ReadFile(filepath.Join(proc, "mountinfo"))
 	if err != nil {
@@ -32,7 +32,7 @@ func find(proc string) (hierarchies, error) {
 	return parse(string(mounts), string(groups), hasCPU)
 }
 
-// parse prefers version 1 where it has the controller: version 2 has not, then.
+// parseHierarchies prefers cgroup v1 if it has the cpu controller, because v2 then cannot have it.
 func parse(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies, error) {
 	mounts := mountsOf(mountinfo)
 	out := hierarchies{version: 1}
@@ -67,21 +67,21 @@ func parse(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies,
 	return hierarchies{version: 2, parents: [][]string{parents}, own: []string{own}}, nil
 }
 
-// hasCPU says whether the children of a group of version 2 can have limits.
+// hasCPU reports whether a cgroup v2 directory enables the cpu controller for its children.
 func hasCPU(dir string) bool {
 	raw, err := os.ReadFile(filepath.Join(dir, "cgroup.subtree_control"))
 	return err == nil && slices.Contains(strings.Fields(string(raw)), "cpu")
 }
 
-// mount is one of cgroups.
+// mount is a mounted cgroup file system.
 type mount struct {
 	root, at    string
 	version     int
 	controllers []string
 }
 
-// mountsOf reads /proc/PID/mountinfo (proc_pid_mountinfo(5)): fields 4 and 5 are the
-// root and where it is mounted, and after a hyphen come the kind, the source and options.
+// parseMounts parses /proc/PID/mountinfo (proc_pid_mountinfo(5)). Fields 4 and 5 are the root and
+// the mount point. The file system type, source and options follow a hyphen.
 func mountsOf(mountinfo string) []mount {
 	var out []mount
 	for line := range strings.Lines(mountinfo) {
@@ -104,7 +104,7 @@ func mountsOf(mountinfo string) []mount {
 	return out
 }
 
-// rootOf is where version 2 is mounted.
+// v2MountPoint returns where cgroup v2 is mounted, or "".
 func rootOf(mounts []mount) string {
 	for _, m := range mounts {
 		if m.version == 2 {
@@ -114,9 +114,9 @@ func rootOf(mounts []mount) string {
 	return ""
 }
 
-// ownOf is the directory of the process's own group in the hierarchy of a controller,
-// or with an empty one of version 2. Lines of /proc/PID/cgroup are
-// number:controllers:path (cgroups(7)).
+// ownGroupDir returns the directory of the process's cgroup in a controller's hierarchy. An empty
+// controller selects cgroup v2. Lines of /proc/PID/cgroup have the form number:controllers:path
+// (cgroups(7)).
 func ownOf(mounts []mount, groups, controller string) (string, bool) {
 	for line := range strings.Lines(groups) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)

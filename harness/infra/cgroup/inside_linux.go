@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// makeInside has a child made in a group of version 2 (clone3(2), CLONE_INTO_CGROUP).
+// makeInside makes the child start in the cgroup v2 directory dir (clone3(2), CLONE_INTO_CGROUP).
 func makeInside(attributes *syscall.SysProcAttr, dir *os.File) {
 	attributes.UseCgroupFD, attributes.CgroupFD = true, int(dir.Fd())
 }

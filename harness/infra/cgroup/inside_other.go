@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// makeInside has nothing to do where find finds nothing.
+// makeInside does nothing: only Linux has cgroups.
 func makeInside(*syscall.SysProcAttr, *os.File) {}

@@ -1,6 +1,6 @@
-// Package clientset has typed clients of the API groups that Reckon speaks to. Package
-// kubernetes has those of all groups, and as text/template calls methods by name, the
-// linker keeps each method of each.
+// Package clientset provides typed clients for only the API groups that Reckon uses. client-go's
+// full clientset would enlarge the binary: text/template calls methods by name, so the linker keeps
+// every method of every group.
 package clientset
 
 import (
@@ -17,8 +17,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// Interface is the part of kubernetes.Interface that is used. Each clientset has it,
-// the fake one too.
+// Interface is the subset of kubernetes.Interface that Reckon uses. client-go's real and fake
+// clientsets both implement it.
 type Interface interface {
 	Discovery() discovery.DiscoveryInterfaces
 	AppsV1() appsv1.AppsV1Interface
@@ -29,7 +29,7 @@ type Interface interface {
 	RbacV1() rbacv1.RbacV1Interface
 }
 
-// Clientset is made by NewForConfig.
+// Clientset implements Interface. Create one with NewForConfig.
 type Clientset struct {
 	discovery     *discovery.DiscoveryClient
 	apps          *appsv1.AppsV1Client
@@ -42,7 +42,7 @@ type Clientset struct {
 
 var _ Interface = (*Clientset)(nil)
 
-// NewForConfig makes clients that share their connections.
+// NewForConfig returns clients that share one HTTP client.
 func NewForConfig(config *rest.Config) (*Clientset, error) {
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
@@ -51,7 +51,7 @@ func NewForConfig(config *rest.Config) (*Clientset, error) {
 	return NewForConfigAndClient(config, client)
 }
 
-// NewForConfigAndClient makes clients that use the connections of an HTTP client.
+// NewForConfigAndClient returns clients that use the given HTTP client.
 func NewForConfigAndClient(config *rest.Config, client *http.Client) (*Clientset, error) {
 	c, errs := &Clientset{}, make([]error, 7)
 	c.discovery, errs[0] = discovery.NewDiscoveryClientForConfigAndClient(config, client)

@@ -5,40 +5,40 @@ import (
 	"strings"
 )
 
-// Capability is something that a scenario may need of a cluster.
+// Capability is a cluster feature that a scenario can require.
 type Capability string
 
-// What scenarios may need.
+// The capabilities that a scenario can require.
 const (
-	// Kubelet: pods are real processes with probes, signals and sockets.
+	// Kubelet means that pods are real processes with probes, signals and sockets.
 	Kubelet Capability = "kubelet"
-	// Traffic: pods can be reached over the network.
+	// Traffic means that pods are reachable over the network.
 	Traffic Capability = "traffic"
-	// Mesh: istiod can run against the cluster.
+	// Mesh means that istiod can run against the cluster.
 	Mesh Capability = "mesh"
-	// ScriptedMesh: the script decides over istiod's replicas and over proxies that
-	// connect to them. A run that needs it has a cluster of its own: there is one
-	// istiod in a cluster.
+	// ScriptedMesh means that the scenario controls istiod's replicas and the proxies that connect
+	// to them. Such a run needs its own cluster, because a cluster has only one istiod.
 	ScriptedMesh Capability = "scripted-mesh"
-	// Processes: istiod's replicas are processes, which can be sent any signal, and of
-	// which the script says when others take their place.
+	// IstiodProcesses means that istiod's replicas are local processes. The scenario can send them
+	// any signal and decides when they are replaced.
 	Processes Capability = "processes"
-	// StartupTime: pods can be given the time that they take to become Ready.
+	// StartupTime means that the time pods take to become Ready can be configured.
 	StartupTime Capability = "start-up-time"
-	// ScriptedReadiness: the script decides which pods are Ready, with the
-	// condition ReadinessGate.
+	// ScriptedReadiness means that the scenario sets pod readiness through the ReadinessGate
+	// condition.
 	ScriptedReadiness Capability = "scripted-readiness"
-	// Observed: what happens is watched, and nothing but the moves of a drill is scripted.
+	// ObserveOnly means that Reckon applies the drill's moves and otherwise only watches the
+	// cluster.
 	Observed Capability = "observed"
 )
 
-// Capabilities are what a cluster offers.
+// Capabilities is a set of cluster features.
 type Capabilities []Capability
 
-// Has says whether the capability is among them.
+// Has reports whether c contains want.
 func (c Capabilities) Has(want Capability) bool { return slices.Contains(c, want) }
 
-// Missing is what of the needs they lack.
+// Missing returns the capabilities in needs that c does not contain.
 func (c Capabilities) Missing(needs Capabilities) Capabilities {
 	return slices.DeleteFunc(slices.Clone(needs), c.Has)
 }

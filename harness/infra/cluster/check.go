@@ -8,11 +8,11 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 )
 
-// Names of nodes and processes are those of the cluster and more, and a host name
-// has 63 characters at most (RFC 1123).
+// validName allows 40 characters, because node and process names add a suffix to the cluster name
+// and a host name is limited to 63 (RFC 1123).
 var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
 
-// CheckName refuses what cannot be the name of a cluster.
+// CheckName returns an error if name is not a valid cluster name.
 func CheckName(name string) error {
 	if !validName.MatchString(name) {
 		return fmt.Errorf("name %q is not 1 to 40 small letters, digits and inner dashes", name)
@@ -20,12 +20,12 @@ func CheckName(name string) error {
 	return nil
 }
 
-// MaxWorkers bounds the nodes of a cluster of containers beside its control plane's:
-// they are containers of one machine, each with a kubelet, a containerd and a
-// kube-proxy of its own, about 300 MB and some 20,000 inotify watches.
+// MaxWorkers is the maximum number of worker nodes in a kind cluster. All nodes are containers on
+// one machine. Each runs a kubelet, containerd and kube-proxy, and uses about 300 MB and 20,000
+// inotify watches.
 const MaxWorkers = 7
 
-// CheckWorkers refuses what is no number of workers.
+// CheckWorkers returns an error unless n is between 0 and MaxWorkers.
 func CheckWorkers(n int) error {
 	if n < 0 || n > MaxWorkers {
 		return fmt.Errorf("%d is no number of workers, expected 0 to %d: all nodes are containers of one machine, and each takes about 300 MB", n, MaxWorkers)
@@ -33,9 +33,8 @@ func CheckWorkers(n int) error {
 	return nil
 }
 
-// CheckNodeImage refuses what is no way to an image of nodes: neither empty, auto
-// nor build, nor the reference of an image. What begins with a dash would be an
-// option of the engine's command.
+// CheckNodeImage returns an error unless want is empty, "auto", "build" or an image reference. It
+// rejects a leading dash, which the container engine would parse as a flag.
 func CheckNodeImage(want string) error {
 	if want == "" || want == "auto" || want == "build" {
 		return nil

@@ -6,16 +6,15 @@ import (
 	"fmt"
 )
 
-// Clean is the command that removes what a tear-down left.
+// CleanCommand is the command that removes what a failed teardown left behind.
 const Clean = "reckon clean"
 
-// LeftError says that a tear-down left something behind. Providers return it, by
-// itself or among other errors, wherever they cannot keep the promise that nothing
-// is left.
+// CleanupError reports that a teardown left resources behind. Providers return it alone or joined
+// with other errors.
 type LeftError struct {
-	What   string // is left, such as "cluster c (its containers, and /dir)"
-	Remedy string // is the command that removes it; empty: Clean
-	Err    error  // is why
+	What   string // what remains, such as "cluster c (its containers, and /dir)"
+	Remedy string // command that removes it; empty means CleanCommand
+	Err    error  // why the teardown failed
 }
 
 func (e *LeftError) Error() string {
@@ -24,8 +23,8 @@ func (e *LeftError) Error() string {
 
 func (e *LeftError) Unwrap() error { return e.Err }
 
-// Left is a failed tear-down of something as a LeftError, unless the error holds
-// one that knows better; nil if nothing failed.
+// WrapCleanupError wraps err in a CleanupError for the resources described by what. It returns err
+// unchanged if err is nil or already contains one.
 func Left(what string, err error) error {
 	if err == nil || LeftOf(err) != nil {
 		return err
@@ -33,7 +32,7 @@ func Left(what string, err error) error {
 	return &LeftError{What: what, Err: err}
 }
 
-// LeftOf is what an error says is left, nil for nothing.
+// AsCleanupError returns the CleanupError in err's chain, or nil.
 func LeftOf(err error) *LeftError {
 	left, _ := errors.AsType[*LeftError](err)
 	return left

@@ -9,31 +9,30 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Names of providers, as drills call them.
+// Provider names, as written in drills.
 const (
 	Embedded = "embedded"
 	Kind     = "kind"
-	// Default is the provider where nobody names one.
+	// Default is the provider used when none is specified.
 	Default = Embedded
 )
 
-// Description is what is known of a provider before it makes a cluster.
+// Description holds the static properties of a cluster provider.
 type Description struct {
 	Name string
-	// Offers are what scenarios may need and find there.
+	// Capabilities lists the features of the provider's clusters.
 	Offers Capabilities
-	// Fields are those of a drill's spec.cluster that this provider has a use for, and not
-	// every other one.
+	// Fields lists the provider-specific fields of a drill's spec.cluster that this provider uses.
 	Fields []string
-	// Overhead is about what bringing a cluster up and down takes, with what has to run in it.
+	// Overhead is the approximate time to create and delete a cluster, including its components.
 	Overhead time.Duration
-	// Makes is what it makes of a cluster, as a plan says it.
+	// PlanText describes what the provider creates. It is printed in a drill's plan.
 	Makes string
-	// Released: the control plane is that of a release of Kubernetes, all of it.
+	// ReleasesOnly is true if the whole control plane must come from one Kubernetes release.
 	Released bool
 }
 
-// Fields of a drill's spec.cluster that belong to some providers.
+// Provider-specific fields of a drill's spec.cluster.
 const (
 	FieldNodes     = "nodes"
 	FieldWorkers   = "workers"
@@ -53,10 +52,11 @@ var descriptions = []Description{
 	},
 }
 
-// Existing are clusters of somebody's: a command names one, and no drill does.
+// Existing describes a user's own cluster. It is selected on the command line, never in a drill.
 var Existing = Description{Name: "existing", Offers: Capabilities{Observed}}
 
-// Describe finds a provider. The error names the nearest.
+// Describe returns the description of the named provider. For an unknown name, the error suggests
+// the closest match.
 func Describe(name string) (Description, error) {
 	for _, d := range descriptions {
 		if d.Name == name {
@@ -66,10 +66,10 @@ func Describe(name string) (Description, error) {
 	return Description{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.Hint(name, Providers()), strings.Join(Providers(), ", "))
 }
 
-// Uses says whether the provider has a use for a field of a drill's spec.cluster.
+// UsesField reports whether the provider uses a field of a drill's spec.cluster.
 func (d Description) Uses(field string) bool { return slices.Contains(d.Fields, field) }
 
-// Foreign are the fields that only other providers have a use for.
+// UnsupportedFields returns the spec.cluster fields that only other providers use.
 func (d Description) Foreign() []string {
 	var out []string
 	for _, other := range descriptions {
@@ -85,13 +85,14 @@ func (d Description) Foreign() []string {
 // Providers lists the providers that a drill can name.
 func Providers() []string { return where(func(Description) bool { return true }) }
 
-// Simulating names the providers with simulated pods, for a drill that asks for more than
-// real nodes take.
+// SimulatedProviders returns the names of providers with simulated pods, joined by "or". Error
+// messages suggest them when a drill is too large for real nodes.
 func Simulating() string {
 	return strings.Join(where(func(d Description) bool { return !d.Offers.Has(Kubelet) }), " or ")
 }
 
-// Building names the providers that run whatever control plane was built.
+// CustomBuildProviders returns the names of providers that can run a custom-built control plane,
+// joined by "or".
 func Building() string {
 	return strings.Join(where(func(d Description) bool { return !d.Released }), " or ")
 }
@@ -106,13 +107,13 @@ func where(is func(Description) bool) []string {
 	return out
 }
 
-// Offered is what a provider of that name offers, nil if there is none.
+// CapabilitiesOf returns the capabilities of the named provider, or nil if it is unknown.
 func Offered(provider string) Capabilities {
-	d, _ := Describe(provider) // which nobody gets past a plan who names another
+	d, _ := Describe(provider) // planning has already rejected unknown names
 	return d.Offers
 }
 
-// Everything is what any provider offers.
+// AllCapabilities returns the sorted union of all providers' capabilities.
 func Everything() Capabilities {
 	var out Capabilities
 	for _, d := range descriptions {
@@ -122,9 +123,9 @@ func Everything() Capabilities {
 	return slices.Compact(out)
 }
 
-// Recorded are the capabilities that a recording names. They decide which claims there
-// are, so one that is not known is an error. Recordings that name none are older than any
-// other provider than embedded.
+// ParseRecordedCapabilities parses the capabilities stored in a recording. They determine which
+// claims are evaluated, so an unknown one is an error. Recordings without any date from when
+// embedded was the only provider.
 func Recorded(provider string, offers []string) (Capabilities, error) {
 	if len(offers) == 0 && (provider == Embedded || provider == "") {
 		return Offered(Embedded), nil

@@ -1,5 +1,5 @@
-// Package cluster says what Reckon asks of a Kubernetes cluster, whoever makes
-// it. Providers live in the packages below.
+// Package cluster defines the interfaces for creating and using Kubernetes clusters. Its
+// subpackages implement them.
 package cluster
 
 import (
@@ -17,56 +17,54 @@ import (
 // ErrNotFound is returned for a cluster that a provider does not know.
 var ErrNotFound = errors.New("no such cluster")
 
-// ReadinessGate is the pod condition that decides over a pod's readiness where
-// readiness is scripted. A pod template names it in spec.readinessGates.
+// ReadinessGate is the pod condition that scenarios set to control the readiness of simulated pods.
+// A pod template lists it in spec.readinessGates.
 const ReadinessGate = "reckon.dev/ready"
 
-// LingerAnnotation is, on providers with simulated pods, how long a pod
-// terminates after its deletion ("5s"); without it it is gone at once.
+// LingerAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
+// Without it, the pod is removed immediately.
 const LingerAnnotation = "reckon.dev/linger"
 
-// Options are what a caller may ask for. A provider ignores what cannot mean
-// anything to it, and refuses what it cannot do.
+// Options configures a new cluster. A provider ignores options that do not apply to it and rejects
+// values that it cannot support.
 type Options struct {
-	// Name has to be unique among the provider's clusters. Empty: a random one.
+	// Name must be unique among the provider's clusters. Empty means a random name.
 	Name string
-	// Nodes is the number of nodes. 0: the provider's default.
+	// Nodes is the number of nodes. 0 means the provider's default.
 	Nodes int
-	// Detached: the cluster outlives this program.
+	// Detached keeps the cluster running after this program exits.
 	Detached bool
 	// Labels are recorded with the cluster, e.g. the run that it is for.
 	Labels map[string]string
-	// Audit: the API server writes down each request that changes something, in audit.log beside
-	// the logs of the cluster's processes.
+	// Audit makes the API server log every mutating request to audit.log in the log directory.
 	Audit bool
-	// Logs is a directory for the logs of a cluster that does not start, of which nothing
-	// else is left. Empty: they go too.
+	// Logs is a directory that receives the logs if the cluster fails to start. If empty, the logs
+	// are deleted with the cluster.
 	Logs string
 }
 
-// Provider makes clusters.
+// Provider creates, lists and removes clusters.
 type Provider interface {
-	// Name is how drills call the provider.
+	// Name returns the provider's name as written in drills.
 	Name() string
-	// Fidelity is the line that every report prints.
+	// Fidelity returns one line for reports that states what is real and what is simulated.
 	Fidelity() string
-	// Offers lists what scenarios may need and find here.
+	// Offers returns the capabilities of the provider's clusters.
 	Offers() Capabilities
-	// Up makes a cluster and returns when it is ready for work. If it fails, or
-	// the context ends, nothing is left; where that cannot be kept, there is a
-	// LeftError in the error.
+	// Up creates a cluster and waits until it is ready. If it fails or ctx ends, it removes
+	// everything or returns a CleanupError.
 	Up(ctx context.Context, opts Options) (Cluster, error)
-	// List returns the clusters there are, whoever made them.
+	// List returns the provider's clusters, whichever process created them.
 	List(ctx context.Context) ([]Summary, error)
-	// Down removes a cluster by name. Removing what is not there is fine.
+	// Down removes a cluster by name. A missing cluster is not an error.
 	Down(ctx context.Context, name string) error
-	// Clean removes what crashes left. With all it removes every cluster of the
-	// provider, running ones too.
+	// Clean removes what crashed runs left behind. If all is true, it also removes running
+	// clusters.
 	Clean(ctx context.Context, all bool) ([]Removed, error)
 }
 
-// Preparer is a provider that can see to it ahead of Up that there is what its
-// clusters are made of, or say that it cannot be had.
+// Preparer is a provider that can fetch or build its prerequisites, such as a node image, before
+// Up.
 type Preparer interface {
 	Prepare(ctx context.Context) error
 }
@@ -74,75 +72,72 @@ type Preparer interface {
 // Cluster is a running cluster.
 type Cluster interface {
 	Name() string
-	// Provider is the name of the provider.
+	// Provider returns the provider's name.
 	Provider() string
-	// Fidelity is the provider's line.
+	// Fidelity returns the same line as Provider.Fidelity.
 	Fidelity() string
-	// RESTConfig is a copy, with the rights of an administrator.
+	// RESTConfig returns a new client configuration with administrator permissions.
 	RESTConfig() *rest.Config
-	// Kubeconfig is a file for other programs. Mode 0600.
+	// Kubeconfig returns the path of a kubeconfig (mode 0600) for other programs.
 	Kubeconfig() string
-	// Facts are written into every recording.
+	// Facts returns the cluster's metadata, which is stored in every recording.
 	Facts() Facts
-	// Done is closed when the cluster is down, or when a part of it ended by
-	// itself: then Err says which, and a run on it is invalid.
+	// Done is closed when the cluster is down or a component exits unexpectedly. In the latter case
+	// Err names the component, and any run on the cluster is invalid.
 	Done() <-chan struct{}
 	Err() error
-	// Down removes the cluster. It may be called more than once. The error is a
-	// LeftError.
+	// Down removes the cluster. It may be called more than once. Any error is a CleanupError.
 	Down(ctx context.Context) error
 }
 
-// Parts of the control plane that a ComponentRestarter can restart.
+// Control plane components that a ComponentRestarter can restart.
 const (
 	APIServer         = "kube-apiserver"
 	ControllerManager = "kube-controller-manager"
 )
 
-// ComponentRestarter is a cluster that can take a part of its control plane away
-// at once, as a crash does, and bring it back at the same address. While a part
-// is away on purpose the cluster has not failed.
+// ComponentRestarter is a cluster that can kill a control plane component, like a crash, and
+// restart it at the same address. A deliberate stop does not count as a cluster failure.
 type ComponentRestarter interface {
 	StopComponent(ctx context.Context, component string) error
 	StartComponent(ctx context.Context, component string) error
 	RestartComponent(ctx context.Context, component string) error
 }
 
-// ComponentReplacer is a cluster that can put another release in the place of a part of
-// its control plane, at the same address.
+// ComponentReplacer is a cluster that can replace a control plane component with another version at
+// the same address.
 type ComponentReplacer interface {
-	// ReplaceComponent takes the path of the other release's program.
+	// ReplaceComponent restarts the component with the binary at the given path.
 	ReplaceComponent(ctx context.Context, component, binary string) error
 }
 
-// Host is a cluster on whose behalf programs run on this machine: controllers
-// under test are started with its supervisor and die with the cluster.
+// Host is a cluster whose controllers under test run as local processes. They are started with its
+// supervisor and killed with the cluster.
 type Host interface {
 	Supervisor() *process.Supervisor
 	LogDir() string
-	// ReservePorts keeps n free loopback ports for such programs.
+	// ReservePorts reserves n free loopback ports for those processes.
 	ReservePorts(n int) ([]int, error)
 }
 
-// ImageLoader is a cluster with real pods: programs run in it as images.
+// ImageLoader is a cluster with real pods that can load container images.
 type ImageLoader interface {
-	// LoadImages puts OCI archives into every node, where pods find them without
-	// a registry.
+	// LoadImages imports OCI archives into every node, so that pods need no registry.
 	LoadImages(ctx context.Context, archives ...string) error
 }
 
-// LogCollector is a cluster that can write down what its nodes know of themselves.
+// LogCollector is a cluster that can export its nodes' logs to a directory.
 type LogCollector interface {
 	CollectLogs(ctx context.Context, dir string) error
 }
 
-// Facts describe a cluster: provider, versions, digests, sizes. Keys are stable.
+// Metadata describes a cluster: provider, versions, digests and sizes. Its keys are stable.
 type Facts map[string]string
 
-// Sorted returns the keys in order.
+// SortedKeys returns the keys in order.
 func (f Facts) Sorted() []string { return slices.Sorted(maps.Keys(f)) }
 
-// Summary is a line of a list of clusters.
+// Summary describes one cluster in the result of Provider.List.
 type Summary struct {
 	Name       string            `json:"name"`
 	Provider   string            `json:"provider"`
@@ -157,7 +152,7 @@ type Summary struct {
 	Labels     map[string]string `json:"labels,omitempty"`
 }
 
-// Removed is one thing that Clean removed.
+// RemovedResource describes one resource that Clean removed.
 type Removed struct {
 	Cluster string `json:"cluster"`
 	Kind    string `json:"kind"` // "process", "directory", "container", "network" or "image"

@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// writeImage makes an OCI image layout of layers, which are compressed tar files, in a
-// new directory.
+// writeImage writes an OCI image layout to a new directory. files are the layers, as compressed tar
+// archives.
 func writeImage(dir, tag string, files []string) error {
 	layers := make([]v1.Layer, len(files))
 	for i, file := range files {
@@ -37,7 +37,7 @@ func writeImage(dir, tag string, files []string) error {
 	for _, ref := range refs {
 		err := to.AppendImage(img, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}), layout.WithAnnotations(map[string]string{
 			"org.opencontainers.image.ref.name": ref, // read by podman and skopeo
-			"io.containerd.image.name":          ref, // by containerd, and by Docker where it keeps images there
+			"io.containerd.image.name":          ref, // read by containerd and Docker's containerd image store
 		}))
 		if err != nil {
 			return err
@@ -46,8 +46,8 @@ func writeImage(dir, tag string, files []string) error {
 	return writeDockerManifest(dir, img, refs)
 }
 
-// writeDockerManifest adds what docker load reads before version 25, which does not know
-// image layouts. Both lead to the same blobs.
+// writeDockerManifest adds manifest.json, which `docker load` needs before version 25. It refers to
+// the same blobs as the OCI layout.
 func writeDockerManifest(dir string, img v1.Image, refs []string) error {
 	m, err := img.Manifest()
 	if err != nil {

@@ -19,14 +19,14 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 )
 
-// licenceFile is what modules call a text that has to go with their programs.
+// licenceFile matches the names of files that must be distributed with a module's binaries.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|unlicense)([-._].*)?$`)
 
-// readme is where some modules have it instead.
+// readme matches README files, which hold the licence in some modules.
 var readme = regexp.MustCompile(`(?i)^readme([.].*)?$`)
 
-// licences prints the texts of all modules that the programs are linked from, and of Go,
-// each text once with those that have it.
+// licences prints the licences of Go and of all modules linked into the programs. Each text is
+// printed once, with the modules that use it.
 func licences(w io.Writer, programs []string) error {
 	versions := map[string]bool{}
 	for _, p := range programs {
@@ -42,7 +42,7 @@ func licences(w io.Writer, programs []string) error {
 	if err != nil {
 		return err
 	}
-	having := map[string][]string{} // by text
+	having := map[string][]string{}
 	for name, dir := range dirs {
 		texts, err := licencesIn(dir)
 		if err != nil {
@@ -58,8 +58,8 @@ func licences(w io.Writer, programs []string) error {
 	return printTexts(w, having)
 }
 
-// modulesOf are the modules that a program is linked from. What makers compile in their
-// repository names the modules of it without a version: the cache knows the component's.
+// modulesOf returns the modules linked into a program. Upstream release binaries list their own
+// modules without a version, so that version comes from the cache entry's manifest.
 func modulesOf(program string) ([]string, error) {
 	info, err := infoOf(program)
 	if err != nil {
@@ -72,7 +72,7 @@ func modulesOf(program string) ([]string, error) {
 		}
 	}
 	raw, err := os.ReadFile(filepath.Join(filepath.Dir(program), "..", "manifest.json"))
-	if errors.Is(err, fs.ErrNotExist) { // no component
+	if errors.Is(err, fs.ErrNotExist) { // not a cached component
 		return out, nil
 	}
 	var a toolchain.Artifact
@@ -85,8 +85,8 @@ func modulesOf(program string) ([]string, error) {
 	return out, err
 }
 
-// moduleOf is where a dependency's sources came from. Those in a directory were edited
-// there, and have the licence of what they replace.
+// moduleOf returns the path@version that a dependency was built from. A module replaced by a local
+// directory is a patched copy and has the original's licence.
 func moduleOf(m *debug.Module) string {
 	if r := m.Replace; r != nil && r.Version != "" {
 		m = r
@@ -94,7 +94,7 @@ func moduleOf(m *debug.Module) string {
 	return m.Path + "@" + m.Version
 }
 
-// sources are the directories of modules in the module cache, and that of Go.
+// sourceDirs returns the source directory of each module and of Go itself.
 func sources(modules []string) (map[string]string, error) {
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
@@ -119,10 +119,10 @@ func sources(modules []string) (map[string]string, error) {
 	return dirs, err
 }
 
-// elsewhere are directories with the licences of what is not in a program.
+// skippedDirs lists directories whose licences cover code that is not linked.
 var elsewhere = []string{"vendor", "testdata", "node_modules", "LICENSES", "test"}
 
-// licencesIn are the licences of a module.
+// licencesIn returns the licence texts of the module in dir.
 func licencesIn(dir string) ([]string, error) {
 	texts, err := textsIn(dir, licenceFile)
 	if err != nil || len(texts) > 0 {
@@ -132,8 +132,8 @@ func licencesIn(dir string) ([]string, error) {
 	return slices.DeleteFunc(texts, func(text string) bool { return !strings.Contains(strings.ToLower(text), "licen") }), err
 }
 
-// textsIn are the files of such names in a directory and those below it: copied sources
-// keep their licences.
+// textsIn returns the contents of matching files under dir. It searches subdirectories because
+// copied code keeps its own licence.
 func textsIn(dir string, named *regexp.Regexp) ([]string, error) {
 	var out []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -155,7 +155,7 @@ func textsIn(dir string, named *regexp.Regexp) ([]string, error) {
 	return out, err
 }
 
-// printTexts prints the texts that most have first.
+// printTexts prints each licence text with its modules, most common first.
 func printTexts(w io.Writer, having map[string][]string) error {
 	texts := slices.SortedFunc(maps.Keys(having), func(a, b string) int {
 		if n := len(having[b]) - len(having[a]); n != 0 {

@@ -1,6 +1,6 @@
-// Command dist makes those parts of a release that are more than archives of files (see
-// .ci/dist): the licences of what programs are linked from, the loaders that they want,
-// and the image. It is a program of its own so that reckon does not grow by it.
+// Command dist generates parts of a Reckon release (see .ci/dist): third-party licences, the list
+// of dynamic loaders that the binaries need, and the container image. It is separate to keep the
+// reckon binary small.
 package main
 
 import (

@@ -12,17 +12,17 @@ import (
 	"strings"
 )
 
-// Where ELF's 64-bit headers of segments begin, how long each is, and where in it the
-// address stands.
+// Layout of the ELF64 program header table, in bytes: its offset, the size of an entry, and the
+// offset of the virtual address in an entry.
 const (
 	segments       = 64
 	segmentSize    = 56
 	segmentAddress = 16
 )
 
-// infoOf says what a program is linked from. Package buildinfo looks for that in the first
-// segment which holds its address, and takes an empty one at 0 for such: patchelf, which
-// conda-forge's programs went through, sorts them to the front. They are moved by a byte.
+// readBuildInfo returns a program's Go build information. Package buildinfo wrongly selects an
+// empty segment at address 0, and patchelf sorts such segments first in conda-forge's binaries.
+// They are therefore moved to address 1 in memory before parsing.
 func infoOf(program string) (*buildinfo.BuildInfo, error) {
 	raw, err := os.ReadFile(program)
 	if err != nil {
@@ -42,7 +42,7 @@ func infoOf(program string) (*buildinfo.BuildInfo, error) {
 	return info, nil
 }
 
-// loaders prints the dynamic loaders that programs want, each once.
+// loaders prints the distinct dynamic loaders that the programs require.
 func loaders(w io.Writer, programs []string) error {
 	var out []string
 	for _, p := range programs {

@@ -1,13 +1,11 @@
-// Package process runs the programs that a drill needs as supervised children.
+// Package process runs the programs that a drill needs as supervised child processes.
 //
-// It keeps three promises:
-//   - A supervised child does not outlive the program that started it, not even
-//     when that program is killed with SIGKILL (parent death signal).
-//   - A child that dies by itself is noticed at once, with its exit status and
-//     the end of its log.
-//   - A process is only ever killed after its identity was verified: a process
-//     id alone may belong to somebody else by now.
+// It guarantees that:
+//   - A supervised child never outlives its parent, even if the parent gets SIGKILL (parent death
+//     signal).
+//   - An unexpected exit is reported immediately, with the exit status and the end of the log.
+//   - A process is killed only after its identity is verified, because PIDs are reused.
 //
-// Process supervision needs Linux 5.3 or newer (parent death signal, /proc, pidfd). On
-// other systems this package compiles, and Start returns ErrUnsupported.
+// Supervision needs Linux 5.3 or newer (parent death signal, /proc, pidfd). On other systems the
+// package compiles, and Start returns ErrUnsupported.
 package process

@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// Identity names one process for good. The id alone does not: ids are reused.
-// The start time is in clock ticks since boot (proc_pid_stat(5), field 22), so
-// the boot is part of it.
+// Identity identifies a process uniquely, even after its PID is reused. Start is in clock ticks
+// since boot (proc_pid_stat(5), field 22), so the boot ID is included.
 type Identity struct {
 	PID   int    `json:"pid"`
 	Start uint64 `json:"start"`
 	Boot  string `json:"boot"`
 }
 
-// IsZero says whether this names no process.
+// IsZero reports whether i identifies no process.
 func (i Identity) IsZero() bool { return i.PID == 0 }
 
 // String renders pid:start:boot.
@@ -23,7 +22,7 @@ func (i Identity) String() string {
 	return fmt.Sprintf("%d:%d:%s", i.PID, i.Start, i.Boot)
 }
 
-// ParseIdentity reads what String wrote.
+// ParseIdentity parses the format that String returns.
 func ParseIdentity(s string) (Identity, error) {
 	parts := strings.SplitN(s, ":", 3)
 	if len(parts) != 3 {

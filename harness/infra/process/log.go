@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// maxLine is where a line without an end is cut.
+	// maxLine is the length in bytes at which a long line is split.
 	maxLine = 64 << 10
-	// drainTimeout bounds the wait for the rest of a dead child's log: only a
-	// grandchild in another process group can hold the pipe open.
+	// drainTimeout limits the wait for an exited child's remaining output. Only a grandchild in
+	// another process group can keep the pipe open.
 	drainTimeout = time.Second
-	// tailBytes is how far back tail looks.
+	// tailBytes is the maximum that tail reads from the end of a log.
 	tailBytes = 64 << 10
 )
 
-// logSink is where a child's output goes: straight into the file, or through a
-// pipe when somebody wants the lines.
+// logSink receives a child's output. It goes directly to the file, or through a pipe if Spec.OnLine
+// is set.
 type logSink struct {
 	writer *os.File // the child's standard output
 	offset int64    // where this child's part of the file begins
 
 	file   *os.File
-	reader *os.File // nil without a tee
+	reader *os.File // nil unless onLine is set
 	onLine func(string)
 	done   chan struct{}
 }
@@ -71,8 +71,8 @@ func (s *logSink) abandon() {
 	}
 }
 
-// copy moves lines from the pipe to the file and the tee. A full disk must not
-// block or kill the child, so write errors only end the writing.
+// copy sends lines from the pipe to the file and to onLine. A full disk must not block or kill the
+// child, so a write error only stops writes to the file.
 func (s *logSink) copy() {
 	defer close(s.done)
 	defer s.file.Close()
@@ -101,7 +101,7 @@ func (s *logSink) drain() {
 	<-s.done
 }
 
-// tail returns the last n lines of a file, looking no further back than from.
+// tail returns the last n lines of a file, ignoring content before offset from.
 func tail(path string, from int64, n int) []string {
 	file, err := os.Open(path)
 	if err != nil {
@@ -123,7 +123,7 @@ func tail(path string, from int64, n int) []string {
 	}
 	lines := strings.Split(text, "\n")
 	if start > from && len(lines) > 1 {
-		lines = lines[1:] // the first one is probably cut
+		lines = lines[1:] // the first line is probably incomplete
 	}
 	return lines[max(0, len(lines)-n):]
 }

@@ -4,8 +4,8 @@ import (
 	"strings"
 )
 
-// The environment variables that mark a child as ours. They are how a clean-up
-// finds a process whose parent, state file and directory are all gone.
+// Environment variables that mark a process as Reckon's child. Clean-up uses them to find a process
+// whose parent, state file and directory are all gone.
 const (
 	EnvCluster = "RECKON_CLUSTER" // name of the cluster
 	EnvRoot    = "RECKON_ROOT"    // state directory that the cluster belongs to
@@ -13,7 +13,7 @@ const (
 	EnvProcess = "RECKON_PROCESS" // Spec.Name
 )
 
-// Mark says whose child a process is.
+// Mark identifies the cluster and the program that a child process belongs to.
 type Mark struct {
 	Cluster string
 	Root    string
@@ -31,8 +31,8 @@ func (m Mark) env() []string {
 	}
 }
 
-// parseMark reads a mark from an environment. All four variables have to be
-// there: a single one may well be exported by a user's shell.
+// parseMark reads a mark from an environment. It requires all four variables, because a user's
+// shell might export one of them.
 func parseMark(environ []string) (Mark, bool) {
 	var m Mark
 	found := 0
@@ -59,7 +59,7 @@ func parseMark(environ []string) (Mark, bool) {
 	return m, found == 4 && m.Cluster != ""
 }
 
-// Stray is a running process that carries a mark.
+// Stray is a running process that was found by its Mark.
 type Stray struct {
 	Identity Identity
 	Mark     Mark

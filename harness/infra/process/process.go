@@ -13,10 +13,10 @@ import (
 	"time"
 )
 
-// tailLines is how much of a log an error carries.
+// tailLines is the number of log lines stored in an ExitError.
 const tailLines = 30
 
-// Process is one child.
+// Process is a child process started by a Supervisor.
 type Process struct {
 	spec     Spec
 	cmd      *exec.Cmd
@@ -25,32 +25,31 @@ type Process struct {
 	log      *logSink
 	sup      *Supervisor
 
-	asked atomic.Bool // somebody asked for the end
+	asked atomic.Bool
 	done  chan struct{}
 	err   error // written before done is closed
 
-	// mu guards signalling against reaping: between the two, the process id
-	// could belong to somebody else.
+	// mu prevents signalling the process after it is reaped, when its PID may have been reused.
 	mu     sync.Mutex
 	reaped bool
 }
 
-// ExitError tells how a child ended by itself. Ending with status 0 is an error
-// too: no program that is run here is meant to end.
+// ExitError reports that a child exited unexpectedly. Status 0 is also an error, because supervised
+// programs are meant to keep running.
 type ExitError struct {
 	Name    string
 	PID     int
 	State   *os.ProcessState
 	LogPath string
-	// Crash is what a Go program that crashed said first, above its goroutines.
+	// Crash is the panic or fatal error message of a crashed Go program.
 	Crash string
 	Tail  []string
 }
 
-// toldLines is how many of them a message repeats: the log has the others.
+// errorTailLines is the number of log lines quoted in an ExitError's message.
 const toldLines = 5
 
-// Error holds the exit status and why, as far as the log says so.
+// Error returns the exit status with the crash message or the end of the log.
 func (e *ExitError) Error() string {
 	ended := fmt.Sprintf("%s (pid %d) ended by itself: %s", e.Name, e.PID, e.State)
 	switch last := e.Tail[max(0, len(e.Tail)-toldLines):]; {
@@ -62,7 +61,7 @@ func (e *ExitError) Error() string {
 	return fmt.Sprintf("%s; its log %s is empty", ended, e.LogPath)
 }
 
-// crash finds what a Go program says before it prints its goroutines.
+// crashMessage returns the first Go panic or fatal error line, or "".
 func crash(lines []string) string {
 	for _, line := range lines {
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "runtime: failed to ") {

@@ -5,12 +5,11 @@ import (
 	"sync"
 )
 
-// spawner runs functions on one operating system thread that lives as long as
-// the spawner.
+// spawner runs functions on one operating system thread that lives as long as the spawner.
 //
-// The parent death signal fires when the THREAD that forked the child ends, not
-// the process (prctl(2), PR_SET_PDEATHSIG), and the Go runtime ends threads as
-// it likes. So every supervised child is forked from a thread that we hold.
+// The parent death signal fires when the thread that forked the child exits, not the process
+// (prctl(2), PR_SET_PDEATHSIG). The Go runtime may end threads at any time, so every supervised
+// child is forked from this locked thread.
 type spawner struct {
 	work chan func()
 	done chan struct{}
@@ -24,8 +23,8 @@ func newSpawner() *spawner {
 }
 
 func (s *spawner) run() {
-	// Never unlocked: a goroutine that ends while locked ends its thread, and
-	// with it whatever child might still be there.
+	// Never unlock. When the goroutine returns, its thread exits, which kills any remaining
+	// children.
 	runtime.LockOSThread()
 	for {
 		select {

@@ -7,46 +7,45 @@ import (
 	"syscall"
 )
 
-// ErrUnsupported is returned where the operating system lacks what supervision
-// is built on.
+// ErrUnsupported is returned on operating systems other than Linux.
 var ErrUnsupported = errors.New("process supervision needs Linux (parent death signal, /proc); this OS is not supported")
 
 // ErrClosed is returned by Start after the supervisor was closed.
 var ErrClosed = errors.New("process supervisor is closed")
 
-// Spec describes one child.
+// Spec describes a child process to start.
 type Spec struct {
-	// Name is how messages and logs call the child, e.g. "kube-apiserver".
+	// Name identifies the child in messages and logs, e.g. "kube-apiserver".
 	Name string
 	// Path is the binary, Args its arguments without the program name.
 	Path string
 	Args []string
-	// Env is added to the small base environment of the supervisor. A child
-	// never inherits the caller's environment: ETCD_*, KUBE_FEATURE_* and
-	// HTTP_PROXY change what a component does without being seen.
+	// Env is added to the supervisor's minimal base environment. A child never inherits the
+	// caller's environment, because ETCD_*, KUBE_FEATURE_* and HTTP_PROXY would silently change its
+	// behaviour.
 	Env []string
 	// Dir is the working directory.
 	Dir string
-	// LogPath is the file that standard output and standard error go to. It is
-	// appended to, so that a restart keeps what was there.
+	// LogPath is the file for standard output and standard error. Output is appended, so a restart
+	// keeps earlier logs.
 	LogPath string
-	// Detached children survive this program: own session, no parent death
+	// Detached lets the child outlive this program: it gets its own session and no parent death
 	// signal.
 	Detached bool
-	// Urgent children keep time, and so are to have the processor before the others.
+	// HighPriority gives a timing-sensitive child a higher CPU priority.
 	Urgent bool
-	// OnLine, if set, is called with every line of the child's log, in order,
-	// from one goroutine. A call that blocks in the end blocks the child.
-	// A detached child cannot be teed: it would lose its standard output with us.
+	// OnLine, if set, is called with each line of the child's log, in order, from one goroutine. A
+	// blocking call eventually blocks the child. It cannot be combined with Detached, because the
+	// pipe closes when this program exits.
 	OnLine func(line string)
-	// Stdin and Stdout are the child's standard input and output, of which it gets
-	// copies; nil: none, and the log.
+	// Stdin and Stdout are duplicated as the child's standard input and output. By default there is
+	// no input, and output goes to the log.
 	Stdin, Stdout *os.File
-	// Files are inherited as file descriptors 3 and up. They stay open as long
-	// as the child lives, which is what makes them useful: as reservations.
+	// Files are inherited as file descriptors 3 and up. They stay open while the child lives, so
+	// they can hold port reservations.
 	Files []*os.File
-	// Within, if set, calls start, which forks the child with the attributes on the
-	// calling thread: from where the child is to be, such as in a cgroup.
+	// WrapStart, if set, wraps the fork, for example to put the child in a cgroup. It must call
+	// start, which forks the child with the given attributes on the calling thread.
 	Within func(attributes *syscall.SysProcAttr, start func() error) error
 }
 

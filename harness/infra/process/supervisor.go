@@ -21,17 +21,16 @@ type Options struct {
 	Clock clock.Clock
 }
 
-// Exit tells that a child ended although nobody asked it to.
+// Exit reports that a child exited unexpectedly.
 type Exit struct {
 	Process *Process
 	Err     error
 }
 
-// exitsBuffer bounds the unread notifications. Whoever does not read the first
-// ones learns nothing more from the later ones.
+// exitsBuffer is the maximum number of unread Exit notifications. Later ones are dropped.
 const exitsBuffer = 64
 
-// Supervisor starts children and knows them all.
+// Supervisor starts and tracks child processes.
 type Supervisor struct {
 	opts    Options
 	spawner *spawner
@@ -74,7 +73,7 @@ func (s *Supervisor) Start(ctx context.Context, spec Spec) (*Process, error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("process %s: %w", spec.Name, context.Cause(ctx))
 	}
-	// Held over the start: a child started while Close runs would be missed.
+	// Hold the lock during the launch, so that a concurrent Close cannot miss the child.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -89,8 +88,8 @@ func (s *Supervisor) Start(ctx context.Context, spec Spec) (*Process, error) {
 	return p, nil
 }
 
-// forget drops children that are gone, so that a drill that restarts a
-// controller a thousand times does not keep a thousand of them.
+// pruneExited drops exited children, so that the list does not grow when a drill restarts a
+// controller many times.
 func (s *Supervisor) forget() {
 	kept := s.processes[:0]
 	for _, p := range s.processes {
@@ -102,8 +101,8 @@ func (s *Supervisor) forget() {
 	s.processes = kept
 }
 
-// Exited delivers the children that ended without being asked to. It has one
-// reader; anyone else watches Process.Done.
+// Exited returns a channel of unexpected exits. It supports one reader; others should use
+// Process.Done.
 func (s *Supervisor) Exited() <-chan Exit { return s.exits }
 
 // Running returns the children that have not ended.
@@ -124,8 +123,7 @@ func (s *Supervisor) Kill(ctx context.Context) error {
 	return killAll(ctx, s.Running())
 }
 
-// Close kills every supervised child, leaves detached ones alone, and gives
-// the thread back. No child can be started any more.
+// Close kills all children except detached ones and releases the thread. Start fails afterwards.
 func (s *Supervisor) Close(ctx context.Context) error {
 	s.mu.Lock()
 	wasClosed := s.closed

@@ -16,17 +16,17 @@ import (
 
 const supported = true
 
-// attributes are what ties a child to us or sets it free.
+// attributes returns the fork attributes that detach a child or tie it to this process.
 func attributes(spec Spec) *syscall.SysProcAttr {
 	if spec.Detached {
 		return &syscall.SysProcAttr{Setsid: true}
 	}
-	// A session has a share of the processor of its own, as large as that of all of ours, unless
-	// a cgroup says otherwise (sched(7), "The autogroup feature"). Anybody may have one.
+	// A separate session gets its own CPU share, equal to that of this whole session, unless a
+	// cgroup overrides it (sched(7), "The autogroup feature"). This needs no privileges.
 	return &syscall.SysProcAttr{Setsid: spec.Urgent, Setpgid: !spec.Urgent, Pdeathsig: syscall.SIGKILL}
 }
 
-// prefer lets all threads of a child go before others in its cgroup, where we are allowed to.
+// prefer raises the scheduling priority of all of a child's threads, if permitted.
 func prefer(pid int) { _ = syscall.Setpriority(syscall.PRIO_PGRP, pid, -10) }
 
 // awaitExit returns when the child is dead, without reaping it.
@@ -39,13 +39,13 @@ func awaitExit(pid int) {
 	}
 }
 
-// signalGroup signals a child of ours and the group that it leads.
+// signalGroup signals a child and its process group.
 func signalGroup(pid int, sig syscall.Signal) error { return syscall.Kill(-pid, sig) }
 
-// Self is the identity of this process.
+// Self returns the identity of this process.
 func Self() (Identity, error) { return identify(os.Getpid()) }
 
-// Of is the identity of the process that has this id now.
+// Of returns the identity of the process that currently has the given PID.
 func Of(pid int) (Identity, error) { return identify(pid) }
 
 func identify(pid int) (Identity, error) {
@@ -66,15 +66,15 @@ type statFields struct {
 	start  uint64
 }
 
-// readStat reads /proc/PID/stat. The command may hold blanks and parentheses:
-// the fields begin after the last closing one (proc_pid_stat(5)).
+// readStat parses /proc/PID/stat. The command name may contain spaces and parentheses, so the
+// fields are read after the last ")" (proc_pid_stat(5)).
 func readStat(pid int) (statFields, error) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return statFields{}, err
 	}
 	fields := bytes.Fields(data[bytes.LastIndexByte(data, ')')+1:])
-	const state, parent, start = 0, 1, 19 // fields 3, 4 and 22 of the page
+	const state, parent, start = 0, 1, 19 // fields 3, 4 and 22 in the man page
 	if len(fields) <= start {
 		return statFields{}, fmt.Errorf("/proc/%d/stat: only %d fields", pid, len(fields))
 	}
@@ -87,7 +87,7 @@ func readStat(pid int) (statFields, error) {
 	return f, err
 }
 
-// Alive says whether exactly this process still runs. A zombie does not.
+// Alive reports whether the identified process is running. A zombie is not.
 func (i Identity) Alive() bool {
 	now, err := identify(i.PID)
 	if err != nil || now != i {
@@ -97,8 +97,8 @@ func (i Identity) Alive() bool {
 	return err == nil && stat.state != 'Z' && stat.state != 'X'
 }
 
-// Kill kills exactly this process and waits for its end. If it is gone, or its
-// id belongs to another process by now, there is nothing to do.
+// Kill kills the identified process and waits for it to exit. It does nothing if the process is
+// gone or its PID was reused.
 func (i Identity) Kill(ctx context.Context) error {
 	if i.PID <= 1 || !i.Alive() {
 		return nil
@@ -111,7 +111,7 @@ func (i Identity) Kill(ctx context.Context) error {
 		return fmt.Errorf("kill %s: %w", i, err)
 	}
 	defer unix.Close(fd)
-	// The descriptor holds one process. Only now is the check not a race.
+	// Check again: the pidfd now pins one process, so this check cannot race with PID reuse.
 	if !i.Alive() {
 		return nil
 	}
@@ -121,8 +121,8 @@ func (i Identity) Kill(ctx context.Context) error {
 	return awaitPidfd(ctx, fd, i)
 }
 
-// awaitPidfd returns when the process is dead: a pidfd becomes readable then.
-// The poll wakes up only to look at the context.
+// awaitPidfd waits until the process exits, which makes its pidfd readable. The poll timeout only
+// serves to check ctx.
 func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 	const wakeMillis = 50
 	for {
@@ -139,8 +139,8 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 	}
 }
 
-// Marked finds the running processes that carry a mark which match accepts.
-// This process and its ancestors are never among them.
+// Marked returns the running processes whose mark satisfies match, excluding this process and its
+// ancestors.
 func Marked(match func(Mark) bool) ([]Stray, error) {
 	pids, err := others()
 	var out []Stray
@@ -152,8 +152,8 @@ func Marked(match func(Mark) bool) ([]Stray, error) {
 	return out, err
 }
 
-// Mentioning finds the running processes that have the text somewhere in their
-// command line. This process and its ancestors are never among them.
+// Mentioning returns the running processes whose command line contains text, excluding this process
+// and its ancestors.
 func Mentioning(text string) ([]Identity, error) {
 	pids, err := others()
 	var out []Identity
@@ -169,7 +169,7 @@ func Mentioning(text string) ([]Identity, error) {
 	return out, err
 }
 
-// others are all processes but this one and its ancestors.
+// otherPIDs returns the PIDs of all processes except this one and its ancestors.
 func others() ([]int, error) {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	family := ancestors()
@@ -182,8 +182,8 @@ func others() ([]int, error) {
 	return out, err
 }
 
-// inspect reads one process. Processes come and go and belong to others: what
-// cannot be read is not ours.
+// inspect reads a process's mark. It returns false if the process has no mark, has exited or
+// belongs to another user.
 func inspect(pid int) (Stray, bool) {
 	before, err := identify(pid)
 	if err != nil {
@@ -202,7 +202,7 @@ func inspect(pid int) (Stray, bool) {
 	return Stray{Identity: before, Mark: mark, Command: name}, true
 }
 
-// ancestors are this process and all its parents.
+// ancestors returns the PIDs of this process and all its ancestors.
 func ancestors() map[int]bool {
 	out := map[int]bool{}
 	for pid := os.Getpid(); pid > 0 && !out[pid]; {

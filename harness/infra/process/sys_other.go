@@ -19,20 +19,20 @@ func signalGroup(int, syscall.Signal) error { return ErrUnsupported }
 
 func identify(int) (Identity, error) { return Identity{}, ErrUnsupported }
 
-// Self is the identity of this process.
+// Self returns ErrUnsupported on this platform.
 func Self() (Identity, error) { return Identity{}, ErrUnsupported }
 
-// Of is the identity of the process that has this id now.
+// Of returns ErrUnsupported on this platform.
 func Of(int) (Identity, error) { return Identity{}, ErrUnsupported }
 
-// Alive says whether exactly this process still runs.
+// Alive returns false on this platform.
 func (i Identity) Alive() bool { return false }
 
-// Kill kills exactly this process.
+// Kill returns ErrUnsupported on this platform.
 func (i Identity) Kill(context.Context) error { return ErrUnsupported }
 
-// Mentioning finds the running processes that have the text in their command line.
+// Mentioning returns ErrUnsupported on this platform.
 func Mentioning(string) ([]Identity, error) { return nil, ErrUnsupported }
 
-// Marked finds the running processes that carry a mark.
+// Marked returns ErrUnsupported on this platform.
 func Marked(func(Mark) bool) ([]Stray, error) { return nil, ErrUnsupported }

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// List returns the clusters below a root, oldest first.
+// List returns the clusters under root, oldest first.
 func List(root string) ([]cluster.Summary, error) {
 	states, err := readStates(root)
 	var out []cluster.Summary
@@ -33,8 +33,7 @@ func List(root string) ([]cluster.Summary, error) {
 	return out, err
 }
 
-// Down removes a cluster that any process made. What is not there needs no
-// removing.
+// Down removes the named cluster, whichever process created it. A missing cluster is not an error.
 func Down(ctx context.Context, root, name string) error {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -47,9 +46,8 @@ func Down(ctx context.Context, root, name string) error {
 	return err
 }
 
-// Clean removes what crashes left below a root: processes whose owner is gone,
-// directories of clusters that nobody will take down, halves of clusters. With
-// all it removes every cluster of the root.
+// Clean removes what crashed runs left under root: orphaned processes, abandoned clusters and
+// partly created or removed directories. If all is true, it removes every cluster.
 func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -58,7 +56,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 	var unlock func()
 	switch unlock, err = lockRoot(root); {
 	case errors.Is(err, os.ErrNotExist):
-		// No directory, but perhaps processes that ran in it.
+		// The directory is gone, but its processes may still be running.
 		return killMarked(ctx, func(m process.Mark) bool { return m.Root == root && (all || !m.Owner.Alive()) })
 	case err != nil:
 		return nil, err
@@ -81,8 +79,8 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 	return removed, errors.Join(errs...)
 }
 
-// removeCluster kills what carries the cluster's mark and then what its state
-// file names, and removes the directory.
+// removeCluster kills the processes that carry the cluster's mark or are listed in its state file,
+// then removes its directory.
 func removeCluster(ctx context.Context, root, name string) ([]cluster.Removed, error) {
 	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.Root == root && m.Cluster == name })
 	errs := []error{err}
@@ -119,7 +117,7 @@ func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.Remove
 	})
 }
 
-// killMarked kills until none is found: a process may fork while it is killed.
+// killMarked kills matching processes until none remain, because one may fork while being killed.
 func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.Removed, error) {
 	var removed []cluster.Removed
 	for {
@@ -138,9 +136,9 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 
 func describe(i process.Identity, name string) string { return fmt.Sprintf("%s (pid %d)", name, i.PID) }
 
-// removeScratch removes clusters that were on their way in or out when their
-// process died. New ones carry the id of their maker; a maker that lives, or a
-// stranger with its id, only means that they are removed next time.
+// removeScratch removes temporary directories left by a process that died while creating or
+// removing a cluster. A new cluster's directory name contains its creator's PID. If that PID is in
+// use, the directory is left for the next clean-up.
 func removeScratch(root string) ([]cluster.Removed, error) {
 	entries, err := os.ReadDir(root)
 	if err != nil {

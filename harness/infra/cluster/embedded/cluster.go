@@ -23,7 +23,7 @@ var (
 	_ cluster.Host               = (*Cluster)(nil)
 )
 
-// Cluster is a running cluster of processes.
+// Cluster is a running cluster whose control plane consists of local processes.
 type Cluster struct {
 	cfg   Config
 	lay   layout
@@ -44,57 +44,56 @@ type Cluster struct {
 	done     chan struct{}
 }
 
-// Name is the name of the cluster.
+// Name returns the cluster's name.
 func (c *Cluster) Name() string { return c.cfg.Name }
 
-// Provider is "embedded".
+// Provider returns "embedded".
 func (c *Cluster) Provider() string { return providerName }
 
-// Fidelity is the line that every report prints.
+// Fidelity returns one line for reports that states what is real and what is simulated.
 func (c *Cluster) Fidelity() string { return fidelity }
 
-// RESTConfig is a copy with the rights of an administrator.
+// RESTConfig returns a new client configuration with administrator permissions.
 func (c *Cluster) RESTConfig() *rest.Config { return c.creds.restConfig(c.plan.url(portAPIServer)) }
 
-// Kubeconfig is the administrator's, mode 0600.
+// Kubeconfig returns the path of the administrator's kubeconfig (mode 0600).
 func (c *Cluster) Kubeconfig() string { return c.lay.kubeconfig() }
 
-// Dir is the directory of the cluster.
+// Dir returns the cluster's state directory.
 func (c *Cluster) Dir() string { return c.lay.dir }
 
-// LogDir is where the logs are. Copy what has to outlive the cluster.
+// LogDir returns the log directory. Down deletes it, so copy any logs that must be kept.
 func (c *Cluster) LogDir() string { return c.lay.logs() }
 
-// Supervisor starts programs that belong to this cluster, e.g. controllers
-// under test: they die with it, and Clean finds them.
+// Supervisor returns the supervisor for programs tied to this cluster, such as controllers under
+// test. They are killed with the cluster, and Clean can find them.
 func (c *Cluster) Supervisor() *process.Supervisor { return c.sup }
 
-// Processes are the cluster's own processes by name.
+// Processes returns the control plane processes by name.
 func (c *Cluster) Processes() map[string]*process.Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.parts)
 }
 
-// Facts describe the cluster.
+// Facts returns the cluster's metadata, such as component versions.
 func (c *Cluster) Facts() cluster.Facts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.facts)
 }
 
-// Done is closed when the cluster is down or one of its own processes ended by
-// itself.
+// Done returns a channel that is closed when the cluster is down or a component exits unexpectedly.
 func (c *Cluster) Done() <-chan struct{} { return c.done }
 
-// Err says which process ended, with the end of its log.
+// Err returns an error that names the component that exited and quotes the end of its log.
 func (c *Cluster) Err() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err
 }
 
-// fail is called once with an error, or with none by Down.
+// fail stores err and closes done, on the first call only. Down passes nil.
 func (c *Cluster) fail(err error) {
 	c.failOnce.Do(func() {
 		c.mu.Lock()
@@ -104,7 +103,7 @@ func (c *Cluster) fail(err error) {
 	})
 }
 
-// start starts a component and records it.
+// start starts a component and adds it to the state file.
 func (c *Cluster) start(ctx context.Context, component string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -126,7 +125,7 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 	return c.state.write(c.lay)
 }
 
-// record notes a process, in the place of an earlier one of that name.
+// record adds a process to the state, replacing any earlier one of the same name.
 func (s *state) record(p *process.Process) {
 	entry := processState{Name: p.Name(), Identity: p.Identity(), Path: p.Path(), Log: p.LogPath()}
 	for i := range s.Processes {
@@ -138,7 +137,7 @@ func (s *state) record(p *process.Process) {
 	s.Processes = append(s.Processes, entry)
 }
 
-// watch makes the end of a component the end of the cluster.
+// watch fails the cluster when p exits unexpectedly.
 func (c *Cluster) watch(p *process.Process) {
 	<-p.Done()
 	if err := p.Err(); err != nil {
@@ -146,14 +145,14 @@ func (c *Cluster) watch(p *process.Process) {
 	}
 }
 
-// restartable says for each part that can be restarted when it is back.
+// restartable maps each restartable component to a function that waits until it is ready.
 var restartable = map[string]func(*probes, context.Context) error{
 	apiServerName: (*probes).apiServerReady,
-	// Its caches fill only afterwards: nothing shows from outside when.
+	// Its caches sync after it reports healthy, and that cannot be observed from outside.
 	controllerManagerName: func(p *probes, ctx context.Context) error { return p.healthy(ctx, portControllerManager) },
 }
 
-// part is the process of a part that can be restarted.
+// restartableProcess returns a component's process, or an error if it cannot be restarted.
 func (c *Cluster) part(component string) (*process.Process, error) {
 	if restartable[component] == nil {
 		return nil, fmt.Errorf("cluster %s: %q cannot be restarted, only %s", c.cfg.Name, component, strings.Join(slices.Sorted(maps.Keys(restartable)), " and "))
@@ -164,10 +163,9 @@ func (c *Cluster) part(component string) (*process.Process, error) {
 	return nil, fmt.Errorf("cluster %s has no %s", c.cfg.Name, component)
 }
 
-// StopComponent takes a part away at once, as a crash does. Its port stays
-// reserved. There is no gentle way: asked with SIGTERM the API server stays for
-// as long as any client keeps a request open, and the outage would begin at no
-// particular moment.
+// StopComponent kills a component immediately, like a crash. Its port stays reserved. There is no
+// graceful stop: after SIGTERM the API server keeps running while any request is open, so the
+// outage would have no defined start.
 func (c *Cluster) StopComponent(ctx context.Context, component string) error {
 	p, err := c.part(component)
 	if err != nil {
@@ -176,7 +174,7 @@ func (c *Cluster) StopComponent(ctx context.Context, component string) error {
 	return p.Kill(ctx)
 }
 
-// StartComponent brings it back on the same port and returns when it is ready.
+// StartComponent starts a stopped component on the same port and waits until it is ready.
 func (c *Cluster) StartComponent(ctx context.Context, component string) error {
 	p, err := c.part(component)
 	if err != nil {
@@ -193,7 +191,7 @@ func (c *Cluster) StartComponent(ctx context.Context, component string) error {
 	return restartable[component](c.probe, ctx)
 }
 
-// ReplaceComponent stops a part, and starts another program in its place.
+// ReplaceComponent restarts a component with a different binary.
 func (c *Cluster) ReplaceComponent(ctx context.Context, component, binary string) error {
 	if err := c.StopComponent(ctx, component); err != nil {
 		return err
@@ -204,7 +202,7 @@ func (c *Cluster) ReplaceComponent(ctx context.Context, component, binary string
 	return c.StartComponent(ctx, component)
 }
 
-// RestartComponent stops and starts it.
+// RestartComponent kills a component and starts it again.
 func (c *Cluster) RestartComponent(ctx context.Context, component string) error {
 	if err := c.StopComponent(ctx, component); err != nil {
 		return err
@@ -212,7 +210,8 @@ func (c *Cluster) RestartComponent(ctx context.Context, component string) error 
 	return c.StartComponent(ctx, component)
 }
 
-// unlessFailed ends a context when the cluster fails, with the reason as cause.
+// cancelOnFailure returns a context that is canceled when the cluster fails, with the failure as
+// its cause.
 func (c *Cluster) unlessFailed(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := make(chan struct{})
@@ -230,12 +229,12 @@ func (c *Cluster) unlessFailed(ctx context.Context) (context.Context, context.Ca
 	}
 }
 
-// downTimeout bounds the wait for killed processes to be gone. A context that
-// ended must not keep a cluster alive, so Down does not use its caller's.
+// downTimeout limits the wait for killed processes to exit. Down ignores its caller's cancellation,
+// so that a canceled context cannot leave a cluster running.
 const downTimeout = 10 * time.Second
 
-// Down kills everything, frees the ports and removes the directory. The data is
-// thrown away, so there is nothing to be gentle about.
+// Down kills all processes, frees the ports and removes the directory. The data is discarded, so no
+// graceful shutdown is needed.
 func (c *Cluster) Down(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
@@ -253,18 +252,18 @@ func (c *Cluster) Down(ctx context.Context) error {
 		c.probe.close()
 	}
 	if err != nil {
-		// Something would not die: leave the directory for Clean to find it.
+		// A process did not exit. Keep the directory so that Clean can find it.
 		return c.left(err)
 	}
 	return c.left(removeTree(c.lay.dir))
 }
 
-// left says of a failed removal what is there still.
+// cleanupError wraps a failed removal in an error that lists what remains.
 func (c *Cluster) left(err error) error {
 	return cluster.Left(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.lay.dir), err)
 }
 
-// release lets a detached cluster live on after this program.
+// detach releases this program's resources and leaves the cluster running.
 func (c *Cluster) release(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// Names of the processes, of their logs and of their binaries.
+// Component names, also used for their logs and binaries.
 const (
 	etcdName              = "etcd"
 	apiServerName         = cluster.APIServer
@@ -23,7 +23,7 @@ func componentNames() []string {
 	return []string{etcdName, apiServerName, controllerManagerName, schedulerName, kwokName}
 }
 
-// Names of the ports. kwok has none: its server is off.
+// Port names. kwok has no port because its server is disabled.
 const (
 	portEtcd              = "etcd"
 	portEtcdPeer          = "etcd-peer"
@@ -32,7 +32,7 @@ const (
 	portScheduler         = "kube-scheduler"
 )
 
-// portsOf lists the ports that each component listens on.
+// portsOf returns the names of the ports that a component listens on.
 func portsOf(component string) []string {
 	switch component {
 	case etcdName:
@@ -55,7 +55,7 @@ func portNames() []string {
 	return names
 }
 
-// blueprint turns what is known about a cluster into command lines.
+// blueprint builds the command line of each component.
 type blueprint struct {
 	name  string
 	lay   layout
@@ -74,7 +74,7 @@ func (b blueprint) spec(component string) process.Spec {
 		Path:    b.bins[component],
 		Dir:     b.lay.dir,
 		LogPath: b.lay.log(component),
-		// A home of its own: kwok reads ~/.kwok/kwok.yaml, client-go ~/.kube.
+		// Use a separate HOME, because kwok reads ~/.kwok/kwok.yaml and client-go reads ~/.kube.
 		Env: []string{"HOME=" + b.lay.dir},
 	}
 	switch component {
@@ -85,9 +85,9 @@ func (b blueprint) spec(component string) process.Spec {
 		}
 	case apiServerName:
 		spec.Args = b.apiServer()
-		// A quarter of the CPU time of a start is garbage collection. This costs
-		// 100 MB; the limit keeps a long drill from growing on. With 512 MiB the CRDs of Argo
-		// Rollouts had it collect all the time.
+		// Garbage collection takes a quarter of the startup CPU time. GOGC=400 reduces that for 100
+		// MB of memory, and the limit stops growth in long drills. With a 512 MiB limit, the Argo
+		// Rollouts CRDs caused continuous collection.
 		spec.Env = append(spec.Env, "GOGC=400", "GOMEMLIMIT=640MiB")
 	case controllerManagerName:
 		spec.Args = b.controllerManager()
@@ -110,7 +110,7 @@ func (b blueprint) etcd() []string {
 		"--trusted-ca-file=" + b.lay.cert(certEtcdCA),
 		"--cert-file=" + b.lay.cert(certEtcd),
 		"--key-file=" + b.lay.key(certEtcd),
-		// There is no peer, but etcd cannot do without the listener.
+		// etcd requires a peer listener even with a single member.
 		"--listen-peer-urls=" + peer,
 		"--initial-advertise-peer-urls=" + peer,
 		"--initial-cluster=" + b.name + "=" + peer,
@@ -119,16 +119,16 @@ func (b blueprint) etcd() []string {
 		"--peer-trusted-ca-file=" + b.lay.cert(certEtcdCA),
 		"--peer-cert-file=" + b.lay.cert(certEtcdPeer),
 		"--peer-key-file=" + b.lay.key(certEtcdPeer),
-		// The data is thrown away: after a power cut nobody wants it back.
+		// The data is temporary, so it need not survive a power failure.
 		"--unsafe-no-fsync=true",
-		// A member that is alone elects itself after one tick.
+		// A single member elects itself after one tick.
 		"--heartbeat-interval=10",
 		"--election-timeout=100",
 		"--log-level=warn",
 	}
 }
 
-// auditPolicy leaves out reading, and the cluster's own parts.
+// auditPolicy omits read requests and requests from nodes.
 const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
@@ -152,9 +152,9 @@ func (b blueprint) apiServerAlone() []string {
 	return []string{
 		"--bind-address=" + loopback,
 		"--secure-port=" + strconv.Itoa(b.ports[portAPIServer]),
-		// Without it the server looks for a default route and dies without one.
-		// Endpoints must not be loopback addresses, so the "kubernetes" Service
-		// has none: nothing runs in a pod that could use it.
+		// Without an advertise address the server needs a default route. Endpoints cannot be
+		// loopback addresses, so the "kubernetes" Service has none. No real pod runs here that
+		// could use it.
 		"--advertise-address=" + loopback,
 		"--endpoint-reconciler-type=none",
 		"--tls-cert-file=" + b.lay.cert(certAPIServer),
@@ -165,7 +165,7 @@ func (b blueprint) apiServerAlone() []string {
 		"--etcd-cafile=" + b.lay.cert(certEtcdCA),
 		"--etcd-certfile=" + b.lay.cert(certEtcdClient),
 		"--etcd-keyfile=" + b.lay.key(certEtcdClient),
-		// As kubeadm has it. All default admission plugins stay on.
+		// Same as kubeadm. All default admission plugins stay enabled.
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
@@ -182,7 +182,7 @@ func (b blueprint) controllerManager() []string {
 	return append(b.serving(portControllerManager, conf),
 		"--kubeconfig="+conf,
 		"--leader-elect=false",
-		// As kubeadm has it: each controller acts with its own rights.
+		// Same as kubeadm: each controller uses its own service account.
 		"--use-service-account-credentials=true",
 		"--service-account-private-key-file="+b.lay.key(certSigning),
 		"--root-ca-file="+b.lay.cert(certCA),
@@ -190,22 +190,23 @@ func (b blueprint) controllerManager() []string {
 		"--cluster-signing-key-file="+b.lay.key(certCA),
 		fmt.Sprintf("--kube-api-qps=%d", componentQPS),
 		fmt.Sprintf("--kube-api-burst=%d", 2*componentQPS),
-		// Simulated nodes do not fail. Where a slow machine takes a minute to replace the API
-		// server they would seem to, and no kubelet would make their pods ready again.
+		// Simulated nodes never fail. On a slow machine, replacing the API server can take a
+		// minute. The nodes would then be marked unreachable, and no kubelet would mark their pods
+		// ready again.
 		"--node-monitor-grace-period=24h",
 		"--"+hpaSyncPeriodFlag+"="+hpaSyncPeriod,
 	)
 }
 
-// The default of 15 s would make a drill about autoscaling wait three times as
-// long. The flag is the fact's name too.
+// The default HPA sync period of 15 s would make autoscaling drills three times as long. The flag
+// name is also the key in the cluster's metadata.
 const (
 	hpaSyncPeriodFlag = "horizontal-pod-autoscaler-sync-period"
 	hpaSyncPeriod     = "5s"
 )
 
-// The default of 20 calls a second would make drills measure the throttling of
-// the controller manager instead of the controller under test.
+// componentQPS replaces the default of 20 requests per second, with which drills would measure the
+// controller manager's rate limit instead of the controller under test.
 const componentQPS = 5000
 
 func (b blueprint) scheduler() []string {
@@ -213,8 +214,8 @@ func (b blueprint) scheduler() []string {
 	return append(b.serving(portScheduler, conf), "--config="+b.lay.config("scheduler.yaml"))
 }
 
-// serving are the flags of a health and metrics port on loopback. Whoever has a
-// certificate of the cluster is authenticated, authorization asks the API.
+// servingArgs returns the flags for a health and metrics port on loopback. Clients authenticate
+// with a cluster certificate, and authorization is delegated to the API server.
 func (b blueprint) serving(port, conf string) []string {
 	return []string{
 		"--bind-address=" + loopback,
@@ -229,7 +230,7 @@ func (b blueprint) serving(port, conf string) []string {
 	}
 }
 
-// schedulerConfig is a file because the flags for it are deprecated.
+// schedulerConfig returns the scheduler's configuration file. The equivalent flags are deprecated.
 func (b blueprint) schedulerConfig() []byte {
 	return fmt.Appendf(nil, `apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration

@@ -19,7 +19,7 @@ const (
 	defaultNodes = 2
 )
 
-// Binaries are the programs of a cluster, by path.
+// Binaries holds the paths of the cluster's component binaries.
 type Binaries struct {
 	Etcd              string
 	APIServer         string
@@ -39,7 +39,7 @@ func (b Binaries) byComponent() map[string]string {
 	}
 }
 
-// BinariesIn expects the five programs in one directory under their own names.
+// BinariesIn returns the paths of the five binaries in dir, under their standard names.
 func BinariesIn(dir string) Binaries {
 	return Binaries{
 		Etcd:              filepath.Join(dir, etcdName),
@@ -50,7 +50,7 @@ func BinariesIn(dir string) Binaries {
 	}
 }
 
-// Config says what cluster to make.
+// Config specifies the cluster to create.
 type Config struct {
 	cluster.Options
 
@@ -58,19 +58,19 @@ type Config struct {
 	Root string
 	// Binaries are all required.
 	Binaries Binaries
-	// Versions are recorded as facts, by component. What a component says of
-	// itself wins over what is given here.
+	// Versions maps components to versions for the cluster's metadata. A version that the running
+	// component reports takes precedence.
 	Versions map[string]string
-	// Digests are recorded as facts, by component. Those that are missing are
-	// computed, which costs a pass over some hundred megabytes.
+	// Digests maps components to binary digests for the cluster's metadata. Missing digests are
+	// computed, which reads several hundred megabytes.
 	Digests map[string]string
-	// Progress, if set, is told what is being done.
+	// Progress, if set, is called with a description of each step.
 	Progress func(step string)
-	// Clock is for certificates and records. Nil: the real one.
+	// Clock supplies certificate and state timestamps. Nil means the real clock.
 	Clock clock.PassiveClock
 }
 
-// complete fills in defaults and refuses what cannot work.
+// complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
 	if c.Root == "" {
 		return c, errors.New("embedded cluster: no root directory given")
@@ -107,7 +107,7 @@ func randomName() string {
 	return "reckon-" + hex.EncodeToString(b[:])
 }
 
-// check makes a missing binary an error with its name, before anything starts.
+// check returns an error that names each missing or non-executable binary.
 func (b Binaries) check() error {
 	var errs []error
 	for _, name := range componentNames() {

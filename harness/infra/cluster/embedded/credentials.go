@@ -31,10 +31,10 @@ const (
 	superUsersGroup = "system:masters"
 )
 
-// credentials are all keys and certificates of a cluster.
+// credentials holds all keys and certificates of a cluster.
 //
-// etcd has an authority of its own: otherwise everybody with a certificate for
-// the API could read and write the store behind it.
+// etcd has its own CA. Otherwise any client with an API server certificate could read and write
+// etcd directly.
 type credentials struct {
 	ca, etcdCA *authority
 	pairs      map[string]keyPair
@@ -100,7 +100,7 @@ func (c *credentials) issueClients() (err error) {
 	return nil
 }
 
-// write puts everything where the components expect it.
+// write writes the certificates, keys and kubeconfigs to the cluster's directory.
 func (c *credentials) write(l layout, name, server string) error {
 	c.pairs[certCA] = keyPair{cert: c.ca.pem}
 	c.pairs[certEtcdCA] = keyPair{cert: c.etcdCA.pem}
@@ -115,8 +115,8 @@ func (c *credentials) write(l layout, name, server string) error {
 			return err
 		}
 	}
-	// The controller manager signs certificate requests, as in every cluster.
-	// etcd's authority signs nothing any more: its key is never written.
+	// The controller manager needs the CA key to sign CertificateSigningRequests. The etcd CA signs
+	// nothing more, so its key is never written.
 	key, err := encodeKey(c.ca.key)
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (c *credentials) write(l layout, name, server string) error {
 	return c.writeKubeconfig(l.kubeconfig(), name, server, "admin", c.admin)
 }
 
-// writeKubeconfig writes a file that needs no other file.
+// writeKubeconfig writes a kubeconfig with embedded certificates.
 func (c *credentials) writeKubeconfig(path, name, server, user string, pair keyPair) error {
 	config := clientcmdapi.NewConfig()
 	config.Clusters[name] = &clientcmdapi.Cluster{Server: server, CertificateAuthorityData: c.ca.pem}
@@ -146,8 +146,8 @@ func (c *credentials) writeKubeconfig(path, name, server, user string, pair keyP
 	return writeFile(path, data)
 }
 
-// restConfig is the administrator's. The client does not throttle itself: the
-// server has priority and fairness, and a drill's calls must not wait in here.
+// restConfig returns the administrator's client configuration. Client-side rate limiting is off,
+// because it would delay a drill's requests and the server has API Priority and Fairness.
 func (c *credentials) restConfig(server string) *rest.Config {
 	return &rest.Config{
 		Host: server,

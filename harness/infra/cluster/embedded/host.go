@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// ReservePorts keeps n loopback ports for programs that run on the cluster's
-// behalf, until the cluster is down.
+// ReservePorts reserves n loopback ports for local programs, such as controllers under test, until
+// the cluster is down.
 func (c *Cluster) ReservePorts(n int) ([]int, error) {
 	got, err := reservePorts(n)
 	if err != nil {

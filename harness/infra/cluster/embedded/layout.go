@@ -9,13 +9,13 @@ import (
 	"syscall"
 )
 
-// layout knows where things are in the directory of one cluster.
+// layout provides the paths in a cluster's directory.
 //
-//	<root>/<name>/cluster.json   what the cluster is and which processes it has
-//	              kubeconfig     for people and controllers, administrator
+//	<root>/<name>/cluster.json   cluster state and process list
+//	              kubeconfig     administrator access for users and controllers
 //	              pki/           certificates, keys, kubeconfigs of components
 //	              config/        configuration files of components
-//	              etcd/          data, thrown away
+//	              etcd/          temporary data
 //	              logs/*.log
 type layout struct{ dir string }
 
@@ -33,11 +33,11 @@ func clusterDir(root, name string) string      { return filepath.Join(root, name
 func isScratch(entry string) bool              { return strings.HasPrefix(entry, scratchPrefix) }
 func scratchPattern(purpose string) string     { return scratchPrefix + purpose + "-*" }
 
-// Scratch directories are clusters on their way in or out: invisible to List,
-// and never mistaken for somebody else's directory by Clean.
+// scratchPrefix marks the directories of clusters that are being created or removed. List ignores
+// them, and Clean can recognize them as Reckon's.
 const scratchPrefix = ".reckon-"
 
-// makeDirs makes the tree. 0700: keys lie below.
+// makeDirs creates the subdirectories with mode 0700, because they contain private keys.
 func (l layout) makeDirs() error {
 	for _, dir := range []string{"pki", "config", "etcd", "logs"} {
 		if err := os.Mkdir(filepath.Join(l.dir, dir), 0o700); err != nil {
@@ -47,7 +47,7 @@ func (l layout) makeDirs() error {
 	return nil
 }
 
-// writeFile writes a private file.
+// writeFile writes a file with mode 0600.
 func writeFile(path string, data []byte) error {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		return explain(err)
@@ -55,7 +55,7 @@ func writeFile(path string, data []byte) error {
 	return nil
 }
 
-// replaceFile writes a private file that readers see whole or not at all.
+// replaceFile atomically replaces a file, with mode 0600.
 func replaceFile(path string, data []byte) error {
 	next := path + ".next"
 	if err := writeFile(next, data); err != nil {
@@ -67,7 +67,7 @@ func replaceFile(path string, data []byte) error {
 	return nil
 }
 
-// explain says in words what a bare ENOSPC means.
+// explainDiskError adds a readable explanation to ENOSPC and EDQUOT.
 func explain(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
@@ -78,15 +78,15 @@ func explain(err error) error {
 	return err
 }
 
-// removeTree makes a directory vanish at once and then removes it: a cluster
-// half removed must not look like a cluster.
+// removeTree renames a directory before deleting it, so that a partly removed cluster is never
+// listed.
 func removeTree(dir string) error {
 	gone, err := os.MkdirTemp(filepath.Dir(dir), scratchPattern("gone"))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		// A full disk may refuse the new directory and still let us remove.
+		// On a full disk, creating a directory can fail while removing one still works.
 		return os.RemoveAll(dir)
 	}
 	err = os.Rename(dir, filepath.Join(gone, "cluster"))

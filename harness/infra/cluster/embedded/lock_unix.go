@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockRoot serialises clean-ups. The kernel drops the lock of a dead process,
-// so the file may stay.
+// lockRoot serializes clean-ups of root. The lock file can stay, because the kernel releases the
+// lock when its holder exits.
 func lockRoot(root string) (unlock func(), err error) {
 	file, err := os.OpenFile(filepath.Join(root, ".lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

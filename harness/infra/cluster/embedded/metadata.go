@@ -20,7 +20,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// collectFacts asks the components who they are.
+// collectMetadata gathers the cluster's settings and each component's version and digest.
 func (c *Cluster) collectFacts(ctx context.Context) error {
 	facts := cluster.Facts{
 		"provider":         providerName,
@@ -68,7 +68,7 @@ func (c *Cluster) collectFacts(ctx context.Context) error {
 	return nil
 }
 
-// programVersion asks the program: it need not be of the API server's version.
+// programVersion runs a binary with --version. Its version may differ from the API server's.
 func programVersion(ctx context.Context, path string) (string, error) {
 	out, err := exec.CommandContext(ctx, path, "--version").Output()
 	if err != nil {
@@ -77,7 +77,7 @@ func programVersion(ctx context.Context, path string) (string, error) {
 	return strings.TrimPrefix(strings.TrimSpace(string(out)), "Kubernetes "), nil
 }
 
-// etcdVersion asks over TLS with the certificate that was made for it.
+// etcdVersion queries etcd's /version endpoint with a dedicated client certificate.
 func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 	pair := c.creds.pairs[certEtcdProbe]
 	client, err := rest.HTTPClientFor(&rest.Config{TLSClientConfig: rest.TLSClientConfig{
@@ -105,7 +105,7 @@ func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 	return "v" + answer.Server, nil
 }
 
-// digests takes what the caller knows and hashes the rest.
+// digests returns the digest of each binary, computing those that the configuration omits.
 func (c *Cluster) digests() (map[string]string, error) {
 	out := maps.Clone(c.cfg.Digests)
 	if out == nil {
@@ -146,7 +146,7 @@ func digest(path string) (string, error) {
 	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// withPrefix returns the facts below a prefix, without it.
+// withPrefix returns the entries whose keys start with prefix, with the prefix removed.
 func withPrefix(facts cluster.Facts, prefix string) map[string]string {
 	out := map[string]string{}
 	for key, value := range facts {

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// authority issues certificates. P-256 throughout: a whole cluster's keys take
-// milliseconds, where RSA would take a second.
+// certAuthority issues certificates. It uses P-256, which generates all of a cluster's keys in
+// milliseconds; RSA would take a second.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -27,9 +27,9 @@ type authority struct {
 type keyPair struct{ cert, key []byte }
 
 const (
-	// certLife is long for a throw-away cluster and short for a lost key.
+	// certLifetime outlasts any temporary cluster but limits the use of a leaked key.
 	certLife = 365 * 24 * time.Hour
-	// certSkew lets a clock that is set back a little not end a cluster.
+	// certSkew backdates certificates to tolerate small clock adjustments.
 	certSkew = 5 * time.Minute
 )
 
@@ -106,8 +106,7 @@ func (a *authority) server(name string, dns []string, ips []net.IP, also ...x509
 	})
 }
 
-// signingPair makes the key that service account tokens are signed with, and
-// its public half.
+// signingPair generates the key pair that signs service account tokens.
 func signingPair() (keyPair, error) {
 	key, err := newKey()
 	if err != nil {
@@ -130,7 +129,7 @@ func encodeCert(der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
-// encodeKey uses the SEC 1 form: every Kubernetes release reads it.
+// encodeKey encodes a key in SEC 1 form, which every Kubernetes release reads.
 func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalECPrivateKey(key)
 	if err != nil {

@@ -10,23 +10,21 @@ import (
 	"strings"
 )
 
-// loopback is the only address that anything here listens on.
+// loopback is the only address that the cluster listens on.
 const loopback = "127.0.0.1"
 
-// Ports come from here as far as the kernel does not hand them out itself.
+// Ports are chosen from this range, excluding the kernel's ephemeral ports.
 const (
 	firstPort = 20000
 	lastPort  = 29999
 )
 
-// reservation keeps one port for us.
+// reservation holds one port for a cluster.
 //
-// A port that was free a moment ago may be taken a moment later: two clusters
-// that are made at the same instant would both find it free. So a port is first
-// reserved by a name that only one process of the machine can have, then probed.
-// The reservation is a file descriptor which the process that listens on the
-// port inherits. It goes when the last holder dies, be it by SIGKILL: there is
-// no stale reservation to clean up.
+// Two clusters created at the same time could both find a port free. To prevent that, a port is
+// first reserved under a name that only one process can hold, and then probed. The reservation is a
+// file descriptor that the listening process inherits. It is released when its last holder exits,
+// even on SIGKILL, so it is never stale.
 type reservation struct {
 	port int
 	file *os.File
@@ -39,14 +37,14 @@ func (r *reservation) release() {
 	}
 }
 
-// reservePorts reserves n ports, or none.
+// reservePorts reserves n ports. On error it reserves none.
 func reservePorts(n int) ([]*reservation, error) {
 	candidates, err := candidatePorts(ephemeralRange())
 	if err != nil {
 		return nil, err
 	}
-	// Not always the lowest: a client that still holds a connection to a cluster
-	// that is gone should not meet the next one at the same port.
+	// Choose at random, so that a client of a deleted cluster does not reach the next cluster on
+	// the same port.
 	rand.Shuffle(len(candidates), func(i, j int) { candidates[i], candidates[j] = candidates[j], candidates[i] })
 	var got []*reservation
 	for _, port := range candidates {
@@ -81,7 +79,7 @@ func reservePort(port int) (*reservation, error) {
 		return nil, err
 	}
 	r := &reservation{port: port, file: file}
-	// Others do not know our reservations: see whether the port is really free.
+	// Other programs ignore these reservations, so check that the port is really free.
 	listener, err := net.Listen("tcp", net.JoinHostPort(loopback, strconv.Itoa(port)))
 	if err != nil {
 		r.release()
@@ -90,8 +88,8 @@ func reservePort(port int) (*reservation, error) {
 	return r, listener.Close()
 }
 
-// candidatePorts leaves out the ephemeral range: there any outgoing connection
-// of the machine may take a port between the reservation and the listening.
+// candidatePorts returns the usable ports outside the ephemeral range low-high. An outgoing
+// connection could take an ephemeral port after it was reserved.
 func candidatePorts(low, high int) ([]int, error) {
 	var out []int
 	for port := firstPort; port <= lastPort; port++ {
@@ -105,7 +103,7 @@ func candidatePorts(low, high int) ([]int, error) {
 	return out, nil
 }
 
-// ephemeralRange is what the kernel uses, or the Linux default.
+// ephemeralRange returns the kernel's ephemeral port range, or the Linux default.
 func ephemeralRange() (low, high int) {
 	data, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range")
 	if err == nil {

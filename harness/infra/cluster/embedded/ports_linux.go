@@ -8,13 +8,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reserveName takes the abstract Unix socket address of a port (unix(7)).
+// reserveName binds an abstract Unix socket named after the port (unix(7)).
 //
-// It is as good as a lock file, and better here: its scope is the network
-// namespace, which is exactly the scope of the port, so it works between users,
-// between state directories and between containers that share a network; binding
-// is atomic; and the kernel removes it with the last file descriptor. Nothing
-// listens on it: a connection is refused.
+// This works better than a lock file. Like the port, the name is scoped to the network namespace,
+// so it works across users, state directories and containers that share a network. Binding is
+// atomic, and the kernel frees the name when the last descriptor closes. The socket accepts no
+// connections.
 func reserveName(port int) (*os.File, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

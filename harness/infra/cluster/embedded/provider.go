@@ -8,22 +8,22 @@ import (
 
 var _ cluster.Provider = (*Provider)(nil)
 
-// Provider makes embedded clusters for code that does not care which kind.
+// Provider implements cluster.Provider for embedded clusters.
 type Provider struct {
-	// Config is the pattern. Its Options are replaced by those of each call.
+	// Config is the template for new clusters. Up replaces its Options.
 	Config Config
 }
 
-// Name is "embedded".
+// Name returns "embedded".
 func (p *Provider) Name() string { return providerName }
 
-// Fidelity is the line that every report prints.
+// Fidelity returns one line for reports that states what is real and what is simulated.
 func (p *Provider) Fidelity() string { return fidelity }
 
-// Offers lists what scenarios may need and find here.
+// Offers returns the capabilities of embedded clusters.
 func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
 
-// Up makes a cluster.
+// Up creates a cluster and waits until it is ready.
 func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluster, error) {
 	cfg := p.Config
 	cfg.Options = opts
@@ -34,7 +34,7 @@ func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluste
 	return c, nil
 }
 
-// List returns the clusters of the root.
+// List returns the clusters under the root directory.
 func (p *Provider) List(context.Context) ([]cluster.Summary, error) { return List(p.Config.Root) }
 
 // Down removes a cluster by name.
@@ -42,7 +42,7 @@ func (p *Provider) Down(ctx context.Context, name string) error {
 	return Down(ctx, p.Config.Root, name)
 }
 
-// Clean removes what crashes left.
+// Clean removes what crashed runs left behind, or every cluster if all is true.
 func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.Removed, error) {
 	return Clean(ctx, p.Config.Root, all)
 }

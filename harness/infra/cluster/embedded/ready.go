@@ -18,13 +18,14 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// pollInterval is for what cannot be watched, on loopback only.
+// pollInterval applies to conditions that cannot be watched. It is short because requests stay on
+// loopback.
 const pollInterval = 10 * time.Millisecond
 
-// probeTimeout bounds one question.
+// probeTimeout limits one health request.
 const probeTimeout = 5 * time.Second
 
-// probes ask the components whether they are ready.
+// probes checks whether the components are ready.
 type probes struct {
 	plan   blueprint
 	http   *http.Client
@@ -46,7 +47,7 @@ func newProbes(c *Cluster) (*probes, error) {
 
 func (p *probes) close() { p.http.CloseIdleConnections() }
 
-// poll asks until the answer is yes, an error, or the context's end.
+// poll calls condition until it returns true or an error, or until ctx ends.
 func (p *probes) poll(ctx context.Context, ask func(context.Context) (bool, error)) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -66,7 +67,7 @@ func (p *probes) poll(ctx context.Context, ask func(context.Context) (bool, erro
 	}
 }
 
-// get asks one health endpoint. A refused connection is a no.
+// get reports whether a health endpoint returns 200. A connection error counts as unhealthy.
 func (p *probes) get(ctx context.Context, url string) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -91,7 +92,7 @@ func (p *probes) await(ctx context.Context, port, path string) error {
 	return nil
 }
 
-// apiServerReady includes the roles that the server makes at its first start
+// apiServerReady waits for /readyz, which includes the creation of the bootstrap roles
 // (poststarthook/rbac/bootstrap-roles).
 func (p *probes) apiServerReady(ctx context.Context) error {
 	return p.await(ctx, portAPIServer, "/readyz")
@@ -101,8 +102,8 @@ func (p *probes) healthy(ctx context.Context, port string) error {
 	return p.await(ctx, port, "/healthz")
 }
 
-// nodesReady waits until n nodes are Ready and free of taints: the controller
-// manager takes the not-ready taint away only after it has seen the condition.
+// nodesReady waits until n nodes are Ready and have no taints. The controller manager removes the
+// not-ready taint only after it observes the Ready condition.
 func (p *probes) nodesReady(ctx context.Context, n int) error {
 	ready := map[string]bool{}
 	nodes := p.client.CoreV1().Nodes()
@@ -135,8 +136,8 @@ func usable(node *corev1.Node) bool {
 	return false
 }
 
-// defaultServiceAccount waits for the account without which no pod is admitted.
-// The controller manager makes it, so this shows that its controllers work.
+// defaultServiceAccount waits for the default ServiceAccount, which pod admission requires. The
+// controller manager creates it, so this also shows that its controllers are running.
 func (p *probes) defaultServiceAccount(ctx context.Context) error {
 	accounts := p.client.CoreV1().ServiceAccounts(metav1.NamespaceDefault)
 	one := func(o metav1.ListOptions) metav1.ListOptions {

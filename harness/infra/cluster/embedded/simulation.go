@@ -20,15 +20,14 @@ import (
 	manifests "reckon.dev/reckon/manifests/kwok"
 )
 
-// nodeNetwork is where simulated nodes have their addresses: the network for
-// benchmarks (RFC 2544), in which nothing answers.
+// Simulated nodes have addresses in the benchmarking range (RFC 2544), where no real host responds.
 const (
 	nodeNetworkFirst  = 198
 	nodeNetworkSecond = 18
 	MaxNodes          = 10000
 )
 
-// kwokConfig joins kwok's configuration and our stages to one file.
+// kwokConfig concatenates kwok's configuration and Reckon's kwok Stage resources.
 func kwokConfig() ([]byte, error) {
 	files, err := fs.Glob(manifests.Files, "stages/*.yaml")
 	if err != nil {
@@ -45,7 +44,7 @@ func kwokConfig() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// node is the i-th simulated node.
+// node returns the Node object of the i-th simulated node.
 func node(i int) (*corev1.Node, error) {
 	data, err := manifests.Files.ReadFile("node.yaml")
 	if err != nil {
@@ -64,16 +63,15 @@ func node(i int) (*corev1.Node, error) {
 	return n, nil
 }
 
-// prepareSimulation makes the nodes, and everything that kwok would otherwise
-// wait a second for (pkg/kwok/cmd/root.go, waitForReady, and
-// node_lease_controller.go, sync, of kwok v0.8.0): its rights in force, and the
-// namespace of node leases.
+// prepareSimulation creates the nodes, the node lease namespace and kwok's RBAC permissions before
+// kwok starts. kwok would otherwise wait a second for them (kwok v0.8.0: pkg/kwok/cmd/root.go,
+// waitForReady; node_lease_controller.go, sync).
 func (c *Cluster) prepareSimulation(ctx context.Context) error {
 	leases := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: corev1.NamespaceNodeLease}}
 	err := c.probe.poll(ctx, func(ctx context.Context) (bool, error) {
 		_, err := c.probe.client.CoreV1().Namespaces().Create(ctx, leases, metav1.CreateOptions{})
-		// Nothing is forbidden to an administrator: admission gives up waiting for itself after 10 s
-		// (apiserver pkg/admission/handler.go, timeToWaitForReady, v0.37.2).
+		// Retry on Forbidden. For an administrator it only means that admission was not ready
+		// within 10 s (apiserver v0.37.2, pkg/admission/handler.go, timeToWaitForReady).
 		return !apierrors.IsForbidden(err), ignoreForbidden(ignoreExists(err))
 	})
 	if err != nil {
@@ -141,7 +139,7 @@ func kwokRights() (*rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, error) {
 	return role, binding, nil
 }
 
-// kwokMayWork asks whether the authorizer has seen the binding already.
+// kwokAuthorized reports whether kwok's ClusterRoleBinding has taken effect.
 func (c *Cluster) kwokMayWork(ctx context.Context) (bool, error) {
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 		User:               kwokUser,

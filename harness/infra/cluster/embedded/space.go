@@ -2,12 +2,12 @@ package embedded
 
 import "fmt"
 
-// minFree is what a cluster may need at once: etcd allocates two segments of
-// its log of 64 MB each when it starts (etcd 3.6, server/storage/wal,
-// SegmentSizeBytes and the file pipeline), the rest is for data and logs.
+// minFree is the free disk space, in bytes, that a cluster needs. etcd allocates two 64 MB WAL
+// segments at startup (etcd 3.6, server/storage/wal, SegmentSizeBytes and the file pipeline). The
+// remainder is for data and logs.
 const minFree = 256 << 20
 
-// checkSpace refuses to start what would die of a full disk somewhere inside.
+// checkSpace returns an error if the disk that holds dir has less than minFree available.
 func checkSpace(dir string, free func(string) (uint64, error)) error {
 	n, err := free(dir)
 	if err != nil {

@@ -17,7 +17,8 @@ const (
 	phaseReady    = "ready"
 )
 
-// state is cluster.json: enough for another process to list, stop and clean up.
+// state is the content of cluster.json. Other processes use it to list, stop and clean up the
+// cluster.
 type state struct {
 	Name       string            `json:"name"`
 	Phase      string            `json:"phase"`
@@ -61,8 +62,8 @@ func readState(dir string) (*state, error) {
 	return s, nil
 }
 
-// readStates reads every cluster below a root. Directories without a state file
-// are not ours. Broken state files are reported, and do not hide the others.
+// readStates reads the state of every cluster under root and skips directories without a state
+// file. It returns an error for corrupt files along with the states it could read.
 func readStates(root string) (map[string]*state, error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, os.ErrNotExist) {
@@ -101,9 +102,8 @@ func (s *state) running() int {
 	return n
 }
 
-// abandoned says whether nobody will ever take this cluster down. A detached
-// cluster has no owner once it is ready, and is of use as long as its store
-// and its API server live.
+// abandoned reports whether the owner exited without removing the cluster. A ready detached cluster
+// needs no owner, and is abandoned only if etcd or the API server has exited.
 func (s *state) abandoned() bool {
 	if s.Owner.Alive() {
 		return false

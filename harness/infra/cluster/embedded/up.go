@@ -13,9 +13,8 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// Up makes a cluster and returns when pods can be created, scheduled and run.
-// If that fails, or the context ends, nothing is left, or a cluster.LeftError
-// says what.
+// Up creates a cluster and waits until pods can be created, scheduled and run. If it fails or ctx
+// ends, it removes everything or returns a cluster.CleanupError that lists what remains.
 func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 	cfg, err := cfg.complete()
 	if err != nil {
@@ -32,8 +31,8 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// saveLogs keeps the logs of a cluster that did not start, and lets the error name where.
-// A full disk may be why it did not: what cannot be copied is lost.
+// saveLogs copies the logs of a cluster that failed to start and points the error at the copy. Copy
+// errors are ignored, because a full disk may have caused the failure.
 func (c *Cluster) saveLogs(cause error) {
 	if c.cfg.Logs == "" || os.CopyFS(c.cfg.Logs, os.DirFS(c.lay.logs())) != nil {
 		return
@@ -43,7 +42,7 @@ func (c *Cluster) saveLogs(cause error) {
 	}
 }
 
-// create makes what a cluster is before its first process.
+// create reserves ports and writes the cluster's files. It starts no process.
 func create(cfg Config) (_ *Cluster, err error) {
 	owner, err := process.Self()
 	if err != nil {
@@ -97,8 +96,8 @@ func (c *Cluster) reserve() error {
 	return nil
 }
 
-// install fills a scratch directory and gives it the cluster's name in one
-// step: a name is taken or it is not, and Clean never meets half a cluster.
+// install fills a temporary directory and renames it to the cluster's name. The rename is atomic,
+// so names stay unique and Clean never sees a partial cluster.
 func (c *Cluster) install() (err error) {
 	dir, err := os.MkdirTemp(c.cfg.Root, scratchPattern(fmt.Sprintf("new-%d", os.Getpid())))
 	if err != nil {
@@ -122,7 +121,7 @@ func (c *Cluster) install() (err error) {
 	if err := c.writeConfigs(scratch); err != nil {
 		return err
 	}
-	// Fails on a directory that is there and not empty, as a cluster's is.
+	// Rename fails if the target is a non-empty directory, such as an existing cluster's.
 	if err := os.Rename(dir, c.lay.dir); err != nil {
 		if errors.Is(err, os.ErrExist) {
 			return fmt.Errorf("there is a cluster %s in %s already", c.cfg.Name, c.cfg.Root)
@@ -146,11 +145,10 @@ func (c *Cluster) writeConfigs(l layout) error {
 	return writeFile(l.config("scheduler.yaml"), c.plan.schedulerConfig())
 }
 
-// readyTimeout is far beyond what a start takes on a busy machine. It only
-// keeps a start that hangs from hanging forever.
+// readyTimeout only catches a hung startup. It is far longer than a startup on a busy machine.
 const readyTimeout = 4 * time.Minute
 
-// boot starts the components and waits until they do their work.
+// boot starts the components and waits until they are ready.
 func (c *Cluster) boot(ctx context.Context) error {
 	ctx, stop := c.unlessFailed(ctx)
 	defer stop()
@@ -171,8 +169,8 @@ func (c *Cluster) boot(ctx context.Context) error {
 	return c.markReady(ctx)
 }
 
-// reason prefers the cause of an ended context: "kube-apiserver ended by itself"
-// says more than "context canceled".
+// preferCause returns the context's cause if it has one, and otherwise err. "kube-apiserver ended
+// by itself" is more useful than "context canceled".
 func (c *Cluster) reason(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
@@ -180,9 +178,8 @@ func (c *Cluster) reason(ctx context.Context, err error) error {
 	return err
 }
 
-// bootStore starts both at once: the API server needs longer to come to the
-// point where it wants etcd than etcd needs to be there. It returns when the
-// API server serves, which is well before it is ready.
+// startEtcdAndAPIServer starts both together, because etcd is up before the API server needs it. It
+// returns when the API server responds, which is well before it is ready.
 func (c *Cluster) bootStore(ctx context.Context) error {
 	for _, component := range []string{etcdName, apiServerName} {
 		if err := c.start(ctx, component); err != nil {
@@ -192,11 +189,10 @@ func (c *Cluster) bootStore(ctx context.Context) error {
 	return c.probe.await(ctx, portAPIServer, "/version")
 }
 
-// bootRest does side by side what does not wait for each other. The API server
-// is not ready for at least a second after it serves: that long it sleeps
-// before it makes the bootstrap roles (Kubernetes v1.37.2,
-// pkg/registry/rbac/rest/storage_rbac.go, wait.Poll). An administrator needs no
-// roles, and neither does kwok, which has its own.
+// startRemaining runs the remaining startup steps in parallel. The API server sleeps at least a
+// second before it creates the bootstrap roles and becomes ready (Kubernetes v1.37.2,
+// pkg/registry/rbac/rest/storage_rbac.go, wait.Poll). The administrator and kwok do not need those
+// roles, so they do not wait.
 func (c *Cluster) bootRest(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.bootControllers(ctx, group) })
@@ -205,9 +201,9 @@ func (c *Cluster) bootRest(ctx context.Context) error {
 	return group.Wait()
 }
 
-// bootControllers starts them only when the API server is ready: before, the
-// controller manager sleeps a second between two looks at its health, and the
-// scheduler has no rights.
+// bootControllers starts the controller manager and scheduler once the API server is ready. If
+// started earlier, the controller manager sleeps a second between health checks and the scheduler
+// has no RBAC permissions.
 func (c *Cluster) bootControllers(ctx context.Context, group *errgroup.Group) error {
 	if err := c.probe.apiServerReady(ctx); err != nil {
 		return err
@@ -222,8 +218,8 @@ func (c *Cluster) bootControllers(ctx context.Context, group *errgroup.Group) er
 	return c.probe.defaultServiceAccount(ctx)
 }
 
-// bootSimulation makes the nodes and waits until pods can be scheduled on them,
-// which takes kwok and the controller manager.
+// bootSimulation creates the nodes, starts kwok and waits until the nodes are schedulable, which
+// also needs the controller manager.
 func (c *Cluster) bootSimulation(ctx context.Context) error {
 	if err := c.prepareSimulation(ctx); err != nil {
 		return err

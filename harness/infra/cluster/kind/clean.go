@@ -14,16 +14,16 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// marked are the nodes whose mark matches. Nodes without a mark are never ours.
+// markedNodes returns the nodes whose mark matches. Nodes without a mark are not Reckon's.
 func (e engine) marked(ctx context.Context, match func(mark string) bool) ([]container, error) {
 	all, err := e.nodes(ctx)
 	return slices.DeleteFunc(all, func(n container) bool { return n.Mark == "" || !match(n.Mark) }), err
 }
 
-// twice repeats a removal that failed, once. A signal to the whole process group (a
-// terminal's interrupt, GNU timeout's) may hit a command of the engine between its
-// fork and its move into a group of its own, and kill it. What it asked for may be
-// under way: hence the pause. A second failure has another reason, and is told.
+// retryOnce retries a failed removal once. A signal to the whole process group (Ctrl-C, GNU
+// timeout) can kill an engine command after its fork but before it moves to its own group. The
+// engine may still be processing that request, so the retry waits first. A second failure is
+// returned.
 func twice(ctx context.Context, remove func(context.Context) ([]cluster.Removed, error)) ([]cluster.Removed, error) {
 	removed, first := remove(ctx)
 	if first == nil {
@@ -41,8 +41,8 @@ func twice(ctx context.Context, remove func(context.Context) ([]cluster.Removed,
 	return append(removed, more...), again
 }
 
-// settle is how long a node may take to appear that was asked for by a command
-// that was killed: the engine finishes what it has begun.
+// settleDelay is how long a node may take to appear after the command that requested it was killed.
+// The engine completes requests that it has started.
 const settle = time.Second
 
 // removeCluster removes the nodes with the cluster's mark, its directory, and the
@@ -78,7 +78,7 @@ func removeClusterOnce(ctx context.Context, e engine, root, name string, interru
 	return append(removed, gone...), err
 }
 
-// removeMarked removes until none is found.
+// removeMarked removes matching nodes until none remain.
 func removeMarked(ctx context.Context, e engine, root string, match func(mark string) bool) ([]cluster.Removed, error) {
 	var removed []cluster.Removed
 	for {
@@ -104,7 +104,7 @@ func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.Remove
 	return []cluster.Removed{{Kind: "network", What: networkName(root)}}, nil
 }
 
-// List returns the clusters below a root, oldest first.
+// List returns the clusters under root, oldest first.
 func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 	states, err := readStates(root)
 	if len(states) == 0 {
@@ -140,8 +140,8 @@ func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 	return out, err
 }
 
-// Down removes a cluster that any process made. What is not there needs no
-// removing, and what is not ours is not touched.
+// Down removes the named cluster, whichever process created it. A missing cluster is not an error,
+// and clusters that Reckon did not create are left alone.
 func Down(ctx context.Context, root, name string) error {
 	if err := cluster.CheckName(name); err != nil {
 		return fmt.Errorf("kind cluster: %w", err)
@@ -154,9 +154,9 @@ func Down(ctx context.Context, root, name string) error {
 	return err
 }
 
-// Clean removes what crashes left: nodes and directories of clusters that nobody
-// will take down, probes, logs, the network. With all it removes every cluster of
-// the root, and node images. Where nothing was ever made, no engine is asked for.
+// Clean removes what crashed runs left behind: abandoned clusters, probe containers, logs and the
+// network. If all is true, it also removes running clusters and node images. It needs no container
+// engine if no cluster was ever created.
 func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error) {
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -203,8 +203,8 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.Removed, error
 	return removed, errors.Join(errs...)
 }
 
-// awaitCommands waits for the engine's commands that make nodes of a cluster: they
-// outlive whoever was killed while they ran, and the node appears after that.
+// awaitCommands waits for engine commands that are still creating the cluster's nodes. They outlive
+// a killed parent, so a node can appear after the parent is gone.
 func awaitCommands(ctx context.Context, lay layout) error {
 	deadline := time.After(limit("run"))
 	for {
@@ -222,7 +222,7 @@ func awaitCommands(ctx context.Context, lay layout) error {
 	}
 }
 
-// removeProbes removes containers that looked at the machine and were left.
+// removeProbes removes leftover preflight containers.
 func removeProbes(ctx context.Context, e engine, root string) ([]cluster.Removed, error) {
 	out, err := e.run(ctx, "ps", "--all", "--quiet", "--filter", "label="+probeLabel+"="+root)
 	if err != nil || out == "" {
@@ -238,8 +238,8 @@ func removeProbes(ctx context.Context, e engine, root string) ([]cluster.Removed
 	return removed, nil
 }
 
-// removeImages removes the engine's copies of node images that were built here;
-// the cache keeps them. One that somebody uses stays.
+// removeImages removes Reckon's node images from the engine, except those in use. They remain in
+// the build cache.
 func removeImages(ctx context.Context, e engine, _ string) ([]cluster.Removed, error) {
 	out, err := e.run(ctx, "images", "--quiet", "--no-trunc", "--filter", "label="+ImageLabel)
 	if err != nil {
@@ -258,11 +258,11 @@ func removeImages(ctx context.Context, e engine, _ string) ([]cluster.Removed, e
 	return removed, nil
 }
 
-// scratchAge is the age at which a directory on its way to be a cluster, which
-// takes milliseconds, will never be one.
+// scratchAge is the age at which a new cluster's temporary directory counts as abandoned. It
+// normally exists for milliseconds.
 const scratchAge = time.Minute
 
-// removeScratch removes halves of clusters and the logs of those that failed.
+// removeScratch removes abandoned temporary directories and the logs of failed clusters.
 func removeScratch(_ context.Context, _ engine, root string) ([]cluster.Removed, error) {
 	dirs, err := filepath.Glob(filepath.Join(root, ".new-*"))
 	if err != nil {

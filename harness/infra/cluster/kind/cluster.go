@@ -21,7 +21,7 @@ import (
 
 var _ cluster.Cluster = (*Cluster)(nil)
 
-// Cluster is a running cluster of containers.
+// Cluster is a running kind cluster.
 type Cluster struct {
 	cfg    Config
 	engine engine
@@ -34,7 +34,7 @@ type Cluster struct {
 	client clientset.Interface
 	facts  cluster.Facts
 
-	interrupted bool // kind was stopped in the middle of something
+	interrupted bool // kind failed or was canceled while creating nodes
 	stopWatch   context.CancelFunc
 
 	mu   sync.Mutex
@@ -43,35 +43,35 @@ type Cluster struct {
 	done chan struct{}
 }
 
-// Name is the name of the cluster.
+// Name returns the cluster's name.
 func (c *Cluster) Name() string { return c.cfg.Name }
 
-// Provider is "kind".
+// Provider returns "kind".
 func (c *Cluster) Provider() string { return providerName }
 
-// Fidelity is the line that every report prints.
+// Fidelity returns one line for reports that states what is real and what is simulated.
 func (c *Cluster) Fidelity() string { return fidelity }
 
-// RESTConfig is a copy with the rights of an administrator.
+// RESTConfig returns a new client configuration with administrator permissions.
 func (c *Cluster) RESTConfig() *rest.Config { return rest.CopyConfig(c.rest) }
 
-// Kubeconfig is the administrator's, mode 0600.
+// Kubeconfig returns the path of the administrator's kubeconfig (mode 0600).
 func (c *Cluster) Kubeconfig() string { return c.lay.kubeconfig() }
 
-// Facts are written into every recording.
+// Facts returns the cluster's metadata, which is stored in every recording.
 func (c *Cluster) Facts() cluster.Facts { return maps.Clone(c.facts) }
 
-// Done is closed when the cluster is down or a node ended by itself.
+// Done returns a channel that is closed when the cluster is down or a node exits unexpectedly.
 func (c *Cluster) Done() <-chan struct{} { return c.done }
 
-// Err says which node ended.
+// Err returns an error that names the node that exited, or nil.
 func (c *Cluster) Err() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err
 }
 
-// fail is called once with an error, or with none by Down.
+// fail stores err and closes done, on the first call only. Down passes nil.
 func (c *Cluster) fail(err error) {
 	c.once.Do(func() {
 		c.mu.Lock()
@@ -81,7 +81,7 @@ func (c *Cluster) fail(err error) {
 	})
 }
 
-// watch makes the end of a node the end of the cluster.
+// watch fails the cluster when any node container exits.
 func (c *Cluster) watch() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopWatch = cancel
@@ -104,7 +104,7 @@ func (c *Cluster) watch() error {
 	return nil
 }
 
-// ownNodes are the containers that carry this cluster's mark.
+// ownNodes returns the containers that carry this cluster's mark.
 func (c *Cluster) ownNodes(ctx context.Context) ([]container, error) {
 	return c.engine.marked(ctx, func(mark string) bool { return mark == c.lay.mark() })
 }
@@ -117,12 +117,12 @@ func (c *Cluster) removeNodes(ctx context.Context) error {
 	return c.engine.remove(ctx, own)
 }
 
-// downTimeout bounds the removal. A context that ended must not keep a cluster
-// alive, so Down does not use its caller's.
+// downTimeout limits the removal. Down ignores its caller's cancellation, so that a canceled
+// context cannot leave a cluster running.
 const downTimeout = time.Minute
 
-// Down removes nodes and volumes, the network with the last cluster, and the
-// directory. What cannot be removed keeps its directory, for Clean to find it.
+// Down removes the nodes, their volumes and the directory, and the network if no other cluster uses
+// it. On failure the directory stays, so that Clean can find the cluster.
 func (c *Cluster) Down(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
@@ -134,8 +134,8 @@ func (c *Cluster) Down(ctx context.Context) error {
 	return cluster.Left(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.lay.dir), err)
 }
 
-// LoadImages puts images, as OCI archives, into the container runtime of every
-// node, where pods find them without a registry.
+// LoadImages imports OCI archives into every node's container runtime, so that pods need no
+// registry.
 func (c *Cluster) LoadImages(ctx context.Context, archives ...string) error {
 	all, err := c.nodes(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ func (c *Cluster) LoadImages(ctx context.Context, archives ...string) error {
 	return nil
 }
 
-// CollectLogs writes everything that the nodes know of themselves into dir.
+// CollectLogs writes the logs of all nodes to dir.
 func (c *Cluster) CollectLogs(ctx context.Context, dir string) error {
 	if c.kind == nil {
 		return errors.New("the cluster has no nodes")
@@ -164,12 +164,12 @@ func (c *Cluster) CollectLogs(ctx context.Context, dir string) error {
 	select {
 	case err := <-result:
 		return err
-	case <-ctx.Done(): // its commands end with the nodes
+	case <-ctx.Done(): // kind's commands exit when the nodes are removed
 		return context.Cause(ctx)
 	}
 }
 
-// collectFacts asks the cluster who it is.
+// collectMetadata gathers the cluster's settings and component versions.
 func (c *Cluster) collectFacts(ctx context.Context) error {
 	version, err := c.client.Discovery().ServerVersion()
 	if err != nil {

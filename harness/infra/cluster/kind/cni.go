@@ -17,12 +17,11 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// poll is how often a starting cluster is looked at.
+// pollInterval is how often a starting cluster is checked.
 const poll = 250 * time.Millisecond
 
-// setUpNetwork gives each node its part of the pod network and the routes to all
-// other parts: what kind's own CNI does (images/kindnetd), once, since nodes
-// neither come nor go.
+// setUpNetwork configures each node's pod CIDR and its routes to the other nodes. It does the job
+// of kind's CNI (images/kindnetd) once, because the set of nodes never changes.
 func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.Node) error {
 	known, err := podRanges(ctx, client, len(all))
 	if err != nil {
@@ -51,13 +50,13 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 	return nil
 }
 
-// podRanges waits until the controller manager gave every node its range.
+// podRanges waits until the controller manager has assigned a pod CIDR to n nodes.
 func podRanges(ctx context.Context, client clientset.Interface, n int) (map[string]corev1.Node, error) {
 	known := map[string]corev1.Node{}
 	err := wait.PollUntilContextCancel(ctx, poll, true, func(ctx context.Context) (bool, error) {
 		list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 		if err != nil {
-			return false, nil // the API server may be busy: the context bounds this
+			return false, nil // the API server may be busy; retry until ctx ends
 		}
 		for _, node := range list.Items {
 			if node.Spec.PodCIDR != "" && internalIP(node) != "" {
@@ -81,7 +80,7 @@ func internalIP(n corev1.Node) string {
 	return ""
 }
 
-// mtuOf is that of a node's own interface: pods reach each other through it.
+// mtuOf returns the MTU of a node's eth0, which carries pod-to-pod traffic.
 func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
 	var said bytes.Buffer
 	if err := n.CommandContext(ctx, "cat", "/sys/class/net/eth0/mtu").SetStdout(&said).SetStderr(&said).Run(); err != nil {
@@ -94,7 +93,7 @@ func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
 	return mtu, nil
 }
 
-// cniConfig is the plugins' configuration on a node with this range of pods.
+// cniConfig returns the CNI configuration for a node with the given pod CIDR.
 func cniConfig(podCIDR string, mtu int) ([]byte, error) {
 	return json.MarshalIndent(map[string]any{
 		"cniVersion": "0.3.1", "name": "reckon", "plugins": []any{
@@ -110,8 +109,8 @@ func cniConfig(podCIDR string, mtu int) ([]byte, error) {
 	}, "", "  ")
 }
 
-// networkScript runs on a node, with the plugins' configuration as its input. The
-// file comes last: with it, the node is ready for pods.
+// networkScript returns a shell script that configures a node's network and reads the CNI
+// configuration from stdin. It writes that file last, because the file makes the node Ready.
 func networkScript(me string, known map[string]corev1.Node) string {
 	var b strings.Builder
 	b.WriteString("set -e\n")
@@ -120,7 +119,7 @@ func networkScript(me string, known map[string]corev1.Node) string {
 			fmt.Fprintf(&b, "ip route replace %s via %s\n", node.Spec.PodCIDR, internalIP(node))
 		}
 	}
-	// Pods reach the world as their node, and each other as themselves.
+	// Masquerade only traffic that leaves the pod network.
 	fmt.Fprintf(&b, "iptables -w -t nat -A POSTROUTING -s %[1]s ! -d %[1]s -j MASQUERADE\n", podSubnet)
 	b.WriteString("mkdir -p /etc/cni/net.d\ncat > /etc/cni/net.d/.next\nmv /etc/cni/net.d/.next /etc/cni/net.d/10-reckon.conflist\n")
 	return b.String()

@@ -20,38 +20,37 @@ const (
 	maxNodes     = cluster.MaxWorkers + 1
 )
 
-// Config says what cluster to make.
+// Config specifies the cluster to create.
 type Config struct {
 	cluster.Options
 
 	// Root is the directory that holds all kind clusters of a user. Required.
 	Root string
-	// NodeImage says what the nodes run.
+	// NodeImage selects the node image.
 	NodeImage NodeImage
-	// Progress, if set, is told what is being done.
+	// Progress, if set, is called with a description of each step.
 	Progress func(step string)
-	// Clock is for records. Nil: the real one.
+	// Clock supplies the creation timestamp. Nil means the real clock.
 	Clock clock.PassiveClock
 }
 
-// NodeImage says where the image of the nodes comes from.
+// NodeImage specifies how to obtain the node image.
 type NodeImage struct {
-	// Want is "auto" (or empty), "build", or a reference that the engine has or
-	// can pull.
+	// Source is "auto" (or empty), "build", or an image reference that the engine has or can pull.
 	Want string
-	// Kubernetes is the version wanted of "auto" and "build"; empty: the one that
-	// reckon pins.
+	// Kubernetes is the version to use with "auto" and "build". Empty means Reckon's pinned
+	// version.
 	Kubernetes string
-	// Build makes the image, or takes it from the cache.
+	// Build builds the image or returns it from the cache.
 	Build func(ctx context.Context) (Archive, error)
-	// Built says whether Build would find it in the cache. Nil: no.
+	// IsCached reports whether Build would find the image in the cache. Nil means false.
 	Built func(ctx context.Context) bool
 }
 
-// Archive is an image in a file, for the engine to load.
+// Archive is an image file that the container engine can load.
 type Archive struct{ Ref, ID, Path string }
 
-// complete fills in defaults and refuses what cannot work.
+// complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
 	if c.Root == "" {
 		return c, errors.New("kind cluster: no root directory given")

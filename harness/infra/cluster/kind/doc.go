@@ -1,9 +1,11 @@
-// Package kind makes real Kubernetes clusters out of containers, with kind's Go
-// API: kubelets, probes, signals, kube-proxy, nothing simulated.
+// Package kind creates Kubernetes clusters with kind's Go API. Nothing is simulated: kubelets,
+// probes, signals and kube-proxy are real.
 //
-// What kind leaves to its user is done here. Its calls take no context: an
-// interrupt removes the nodes under them until they return. It knows clusters by
-// name only: ours carry a mark, a mount of a directory of ours, and only what
-// carries it is ever removed. It shares one network between all clusters and
-// leaves it behind: ours have one of their own, which goes with the last of them.
+// It adds three things to kind:
+//   - Cancellation. kind's calls take no context, so an interrupt removes the nodes until the call
+//     returns.
+//   - Ownership. Each node mounts a directory of its cluster, called the mark. Only marked nodes
+//     are ever removed.
+//   - Network clean-up. Reckon's clusters use their own network, which is removed with the last
+//     cluster.
 package kind

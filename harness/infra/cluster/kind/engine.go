@@ -17,18 +17,17 @@ import (
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
 )
 
-// ErrNoEngine: no container engine answers.
+// ErrNoEngine means that no container engine is installed and responding.
 var ErrNoEngine = errors.New("no container engine answers")
 
-// engine is a container engine by its command line, which is the same for all
-// that kind knows.
+// engine runs a container engine's CLI. All engines that kind supports share the same syntax.
 type engine struct{ name string }
 
-// engines in the order in which kind looks for them (pkg/cluster/provider.go).
+// engines lists the engines in kind's detection order (pkg/cluster/provider.go).
 var engines = []string{"docker", "nerdctl", "podman"}
 
-// findEngine returns the first that answers, or the one that kind's own
-// environment variable names.
+// findEngine returns the first engine that responds. If KIND_EXPERIMENTAL_PROVIDER is set, it tries
+// only that engine.
 func findEngine(ctx context.Context) (engine, error) {
 	names := engines
 	if name := os.Getenv("KIND_EXPERIMENTAL_PROVIDER"); name != "" {
@@ -58,13 +57,13 @@ func findEngine(ctx context.Context) (engine, error) {
 	return engine{}, fmt.Errorf("%w: %s", ErrNoEngine, strings.Join(said, "; "))
 }
 
-// answers says why the engine does not answer. Without a daemon `docker info --format`
-// ends well all the same: the ID is empty then, and the reason is on stderr (docker/cli
-// v23.0 to v28.0.4, cli/command/system/info.go, addServerInfo).
+// ping returns an error if the engine does not respond. Without a daemon, `docker info --format`
+// still exits with 0, but prints an empty ID and the reason on stderr (docker/cli v23.0 to v28.0.4,
+// cli/command/system/info.go, addServerInfo).
 func (e engine) answers(ctx context.Context) error {
 	id, said, err := e.output(ctx, limit("info"), "info", "--format", "{{.ID}}")
 	switch {
-	case err != nil && e.name == "podman": // its info has other fields
+	case err != nil && e.name == "podman": // podman info has different fields
 		_, err = e.run(ctx, "info")
 	case err == nil && id == "" && said != "":
 		err = fmt.Errorf("%s info: %s", e.name, lastLines(said))
@@ -72,9 +71,8 @@ func (e engine) answers(ctx context.Context) error {
 	return err
 }
 
-// provider is kind's for this engine. What is neither docker nor podman has nerdctl's
-// command line: finch and nerdctl.lima, for those who name them (kind's
-// pkg/internal/runtime).
+// provider returns kind's provider for this engine. Engines other than docker and podman, such as
+// finch and nerdctl.lima, use nerdctl's syntax (kind's pkg/internal/runtime).
 func (e engine) provider(log *logger) *kindcluster.Provider {
 	option := kindcluster.ProviderWithNerdctl(e.name)
 	switch e.name {
@@ -86,17 +84,17 @@ func (e engine) provider(log *logger) *kindcluster.Provider {
 	return kindcluster.NewProvider(kindcluster.ProviderWithLogger(log), option)
 }
 
-// errNoAnswer: a command did not end within its limit.
+// errTimeout means that an engine command timed out.
 var errNoAnswer = errors.New("no answer")
 
-// limit is how long a command may take, far beyond what it takes on a busy machine:
-// an engine that hangs keeps nobody for ever. 0 is none, for "wait", whose answer
-// is the end of a node.
+// commandTimeout returns the timeout for an engine command. The timeouts only catch a hung engine
+// and are far longer than a busy machine needs. "wait" has none (0), because it returns only when a
+// node exits.
 func limit(command string) time.Duration {
 	switch command {
 	case "wait":
 		return 0
-	case "pull": // half a gigabyte, over any line
+	case "pull": // about 500 MB, possibly over a slow link
 		return 30 * time.Minute
 	case "load":
 		return 10 * time.Minute
@@ -105,10 +103,10 @@ func limit(command string) time.Duration {
 	case "rm", "rmi":
 		return time.Minute
 	}
-	return 30 * time.Second // a question
+	return 30 * time.Second // read-only queries
 }
 
-// run returns what a command prints. An error holds what it says.
+// run runs an engine command and returns its stdout. An error includes the end of its stderr.
 func (e engine) run(ctx context.Context, args ...string) (string, error) {
 	return e.within(ctx, limit(args[0]), args...)
 }
@@ -118,7 +116,7 @@ func (e engine) within(ctx context.Context, limit time.Duration, args ...string)
 	return out, err
 }
 
-// output returns what a command prints, and what it says on stderr.
+// output runs an engine command and returns its stdout and stderr.
 func (e engine) output(ctx context.Context, limit time.Duration, args ...string) (out, said string, err error) {
 	if limit > 0 {
 		var cancel context.CancelFunc
@@ -128,9 +126,8 @@ func (e engine) output(ctx context.Context, limit time.Duration, args ...string)
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, e.name, args...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	// A group of its own: the terminal's interrupt is for us, and the commands
-	// that clean up after it must not get it. Between its fork and its move into
-	// that group a child still gets it: see twice.
+	// Use a separate process group, so that Ctrl-C does not kill clean-up commands. A child can
+	// still receive the signal between fork and setpgid; see retryOnce.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.WaitDelay = 2 * time.Second
 	err = cmd.Run()
@@ -143,8 +140,7 @@ func (e engine) output(ctx context.Context, limit time.Duration, args ...string)
 	return "", "", fmt.Errorf("%s %s: %w: %s", e.name, args[0], err, lastLines(stderr.String()))
 }
 
-// lastLines are the last things that a command said, on one line, without its
-// advice on how to get help.
+// lastLines joins the last three lines of a command's output, omitting usage hints.
 func lastLines(s string) string {
 	var kept []string
 	for line := range strings.Lines(s) {
@@ -156,7 +152,7 @@ func lastLines(s string) string {
 	return strings.Join(kept[max(0, len(kept)-3):], "; ")
 }
 
-// cgroupVersion is 1 or 2: that of the engine's machine, which need not be this one.
+// cgroupVersion returns the cgroup version (1 or 2) of the engine's host, which may be remote.
 func (e engine) cgroupVersion(ctx context.Context) (int, error) {
 	format := "{{.CgroupVersion}}"
 	if e.name == "podman" {
@@ -172,7 +168,7 @@ func (e engine) cgroupVersion(ctx context.Context) (int, error) {
 	return 2, nil
 }
 
-// version is recorded as a fact.
+// version returns the engine's server version, or "unknown".
 func (e engine) version(ctx context.Context) string {
 	out, err := e.run(ctx, "version", "--format", "{{.Server.Version}}")
 	if err != nil {
@@ -181,32 +177,33 @@ func (e engine) version(ctx context.Context) string {
 	return out
 }
 
-// imageID is "" for an image that the engine does not have.
+// imageID returns the ID of an image, or "" if the engine does not have it.
 func (e engine) imageID(ctx context.Context, ref string) (string, error) {
 	out, err := e.run(ctx, "image", "inspect", "--format", "{{.Id}}", ref)
 	if _, said := errors.AsType[*exec.ExitError](err); err != nil && !said {
-		return "", err // it did not answer
+		return "", err // the engine did not respond
 	}
 	return out, nil
 }
 
-// container is a node of some kind cluster.
+// container is a node of any kind cluster.
 type container struct {
 	ID      string
 	Name    string
 	Cluster string
-	Mark    string // directory of ours that is mounted, or ""
+	Mark    string // host directory mounted at markMount; "" if not Reckon's
 	Running bool
 }
 
-// Labels that kind gives its nodes (pkg/cluster/internal/providers/docker/constants.go),
-// and where our mark is mounted.
+// clusterLabel is the label that kind sets on nodes
+// (pkg/cluster/internal/providers/docker/constants.go). markMount is where a node mounts the
+// directory that marks it as Reckon's.
 const (
 	clusterLabel = "io.x-k8s.kind.cluster"
 	markMount    = "/reckon"
 )
 
-// nodes lists the nodes of all kind clusters of the engine, ours or not.
+// nodes lists the nodes of all kind clusters, including those that Reckon did not create.
 func (e engine) nodes(ctx context.Context) ([]container, error) {
 	ids, err := e.run(ctx, "ps", "--all", "--quiet", "--no-trunc", "--filter", "label="+clusterLabel)
 	if err != nil || ids == "" {
@@ -215,7 +212,7 @@ func (e engine) nodes(ctx context.Context) ([]container, error) {
 	var out []container
 	for id := range strings.FieldsSeq(ids) {
 		c, err := e.node(ctx, id)
-		if err != nil { // it may be there: whoever removes must not take it for gone
+		if err != nil { // the node may still exist, so do not report it as gone
 			return nil, err
 		}
 		out = append(out, c...)
@@ -223,10 +220,10 @@ func (e engine) nodes(ctx context.Context) ([]container, error) {
 	return out, nil
 }
 
-// node is a container that was listed, or nothing if it is gone. One that the engine
-// lists and does not know is being made: docker lists it before it fills its volumes,
-// and knows it only afterwards (moby daemon/create.go, setHostConfig and Register).
-// Whose it is cannot be told until then.
+// node inspects a listed container and returns nothing if it is gone. It waits for a container that
+// is listed but cannot be inspected yet, because its owner is unknown until then. Docker lists a
+// container before it fills its volumes and registers it afterwards (moby daemon/create.go,
+// setHostConfig and Register).
 func (e engine) node(ctx context.Context, id string) ([]container, error) {
 	deadline := time.After(limit("run"))
 	for {
@@ -255,16 +252,16 @@ func (e engine) node(ctx context.Context, id string) ([]container, error) {
 	}
 }
 
-// look is the time between two looks at something that has no event.
+// enginePollInterval is how often engine state without events is checked.
 const look = 100 * time.Millisecond
 
-// isGone says whether an engine said that there is no such container.
+// isGone reports whether err means that the container does not exist.
 func isGone(err error) bool {
 	text := strings.ToLower(err.Error())
 	return strings.Contains(text, "no such object") || strings.Contains(text, "no such container")
 }
 
-// parseContainer reads what inspect prints.
+// parseContainer parses the output of the inspect command.
 func parseContainer(raw string) ([]container, error) {
 	var all []struct {
 		ID     string `json:"Id"`
@@ -289,7 +286,7 @@ func parseContainer(raw string) ([]container, error) {
 	return out, nil
 }
 
-// remove removes containers with their volumes. One that is gone is fine.
+// remove removes containers and their volumes. A missing container is not an error.
 func (e engine) remove(ctx context.Context, nodes []container) error {
 	if len(nodes) == 0 {
 		return nil

@@ -10,9 +10,8 @@ import (
 	kindexec "sigs.k8s.io/kind/pkg/exec"
 )
 
-// loadImage imports an archive into containerd, under the names that it holds, and
-// unpacks it at once, so that the first pod does not wait for it. kind's own function
-// asks the node for its snapshotter, which is not always the default one.
+// loadImage imports an archive into a node's containerd and unpacks it, so that the first pod does
+// not wait. It uses kind's function, which detects the node's snapshotter.
 func loadImage(ctx context.Context, node nodes.Node, archive string) error {
 	f, err := os.Open(archive)
 	if err != nil {
@@ -29,13 +28,13 @@ func loadImage(ctx context.Context, node nodes.Node, archive string) error {
 	return err
 }
 
-// bound is a node whose commands end with a context.
+// contextNode is a node whose commands are canceled with ctx.
 type bound struct {
 	nodes.Node
 	ctx context.Context
 }
 
-// Command is CommandContext.
+// Command calls CommandContext with the node's context.
 func (b bound) Command(name string, args ...string) kindexec.Cmd {
 	return b.CommandContext(b.ctx, name, args...)
 }

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/kind/pkg/log"
 )
 
-// logger hands kind's messages on as progress, and keeps warnings and errors.
+// logger forwards kind's messages as progress and stores its warnings and errors.
 type logger struct {
 	progress func(string)
 
@@ -35,7 +35,7 @@ func (l *logger) note(message string) {
 	l.notes = append(l.notes, strings.TrimSpace(message))
 }
 
-// infoLogger passes kind's headings, one at the beginning of each phase.
+// infoLogger forwards the heading that kind prints at the start of each phase.
 type infoLogger struct {
 	to      *logger
 	enabled bool
@@ -51,7 +51,7 @@ func (i infoLogger) Info(message string) {
 	}
 }
 
-// headingText drops what only a terminal wants.
+// headingText strips emoji and the trailing ellipsis from a heading.
 func headingText(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r > 0x7e {

@@ -15,23 +15,23 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// networkLabel marks networks of ours.
+// networkLabel marks networks created by Reckon.
 const networkLabel = "dev.reckon.network"
 
-// networkName is that of all clusters of a root.
+// networkName returns the name of the network shared by all clusters under root.
 func networkName(root string) string {
 	sum := sha256.Sum256([]byte(root))
 	return fmt.Sprintf("reckon-%x", sum[:4])
 }
 
-// networkVariable is how kind is told of another network than its own. It has
-// none for nerdctl.
+// networkVariable maps an engine to the environment variable that overrides kind's network. nerdctl
+// has none.
 var networkVariable = map[string]string{
 	"docker": "KIND_EXPERIMENTAL_DOCKER_NETWORK", "podman": "KIND_EXPERIMENTAL_PODMAN_NETWORK",
 }
 
-// gate lets clusters of one root be made at a time in this process, any number
-// of them: an environment variable is all that kind listens to.
+// networkEnvLock protects the environment variable that selects kind's network. Any number of
+// clusters can be created concurrently, provided that they use the same network.
 type gate struct {
 	mu    sync.Mutex
 	free  sync.Cond
@@ -45,7 +45,7 @@ var network = func() *gate {
 	return g
 }()
 
-// enter waits until no other name is in use and sets the variable.
+// enter waits until no other network name is in use, then sets the variable.
 func (g *gate) enter(variable, name string) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -65,11 +65,12 @@ func (g *gate) enter(variable, name string) (leave func(), err error) {
 	}), nil
 }
 
-// networkLock is shared while nodes are made, and held alone to take the network away.
+// networkLock returns the path of a file lock that is held shared to create nodes and exclusively
+// to remove the network.
 func networkLock(root string) string { return filepath.Join(root, ".network.lock") }
 
-// useNetwork makes the network if need be and keeps it from being removed until
-// the nodes are in it and release is called.
+// useNetwork creates the network if needed and prevents its removal until release is called. Call
+// release after the nodes have joined it.
 func (e engine) useNetwork(ctx context.Context, root string) (release func(), err error) {
 	variable := networkVariable[e.name]
 	if variable == "" {
@@ -102,18 +103,18 @@ func (e engine) makeNetwork(ctx context.Context, root, name string) error {
 		args = append(args, "--opt", mtuOption+"="+mtu)
 	}
 	_, err := e.run(ctx, append(args, name)...)
-	if err != nil && strings.Contains(err.Error(), "already exists") { // another was faster
+	if err != nil && strings.Contains(err.Error(), "already exists") { // created concurrently
 		return nil
 	}
 	return err
 }
 
-// mtuOption is docker's, of a bridge.
+// mtuOption is Docker's option for a bridge's MTU.
 const mtuOption = "com.docker.network.driver.mtu"
 
-// defaultMTU is that of docker's default network, "" if nobody set one. A network does
-// not inherit it, and hosts of clouds and VPNs pass less than the usual 1500 bytes (kind
-// does the same: pkg/cluster/internal/providers/docker/network.go).
+// defaultMTU returns the MTU of Docker's default network, or "" if unset. New networks do not
+// inherit it, and cloud or VPN hosts often allow less than 1500 bytes. kind does the same
+// (pkg/cluster/internal/providers/docker/network.go).
 func (e engine) defaultMTU(ctx context.Context) string {
 	if e.name != "docker" {
 		return ""
@@ -125,14 +126,14 @@ func (e engine) defaultMTU(ctx context.Context) string {
 	return mtu
 }
 
-// dropNetwork removes the network of a root if it is ours and no cluster uses
-// it, and says whether it did.
+// dropNetwork removes root's network if Reckon created it and no cluster uses it. It reports
+// whether the network was removed.
 func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
-		return false, nil // nothing was ever made
+		return false, nil // no cluster was ever created
 	}
 	lock, err := filelock.Try(networkLock(root))
-	if lock == nil || err != nil { // without an error something is being made
+	if lock == nil || err != nil { // a nil lock means that a cluster is being created
 		return false, err
 	}
 	defer lock.Release()
@@ -149,9 +150,8 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 	return true, nil
 }
 
-// staysOrIsGone says whether an engine would not remove a network because containers use
-// it, or because there is none: docker's and nerdctl's words, and podman's "network is
-// being used" (pkg/domain/infra/abi/network.go, NetworkRm).
+// isInUseOrNotFound reports whether removing a network failed because it is in use or missing. It
+// matches the messages of docker, nerdctl and podman (pkg/domain/infra/abi/network.go, NetworkRm).
 func staysOrIsGone(err error) bool {
 	text := err.Error()
 	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"}, func(said string) bool { return strings.Contains(text, said) })

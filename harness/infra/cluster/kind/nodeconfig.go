@@ -8,14 +8,14 @@ import (
 	"reckon.dev/reckon/harness/model/kubeproxy"
 )
 
-// Networks of a cluster: kind's own defaults, stated since the CNI needs them.
+// These are kind's default subnets. They are explicit because the CNI setup needs them.
 const (
 	podSubnet     = "10.244.0.0/16"
 	serviceSubnet = "10.96.0.0/16"
 )
 
-// clusterConfig is what kind is asked for. CNI is left to us: kind's own needs an
-// image, and all nodes stand on one network, so that a file each and a few routes do.
+// clusterConfig returns kind's cluster configuration. It disables kind's CNI, which needs an extra
+// image. All nodes share one network, so a CNI file and a few routes per node are enough.
 func clusterConfig(cfg Config, h host, image string) *v1alpha4.Cluster {
 	c := &v1alpha4.Cluster{
 		TypeMeta: v1alpha4.TypeMeta{Kind: "Cluster", APIVersion: "kind.x-k8s.io/v1alpha4"},
@@ -38,9 +38,9 @@ func clusterConfig(cfg Config, h host, image string) *v1alpha4.Cluster {
 	return c
 }
 
-// kubeletPatches make kubelets start on cgroup v1, which Kubernetes 1.35 and later
-// refuse otherwise. There, systemd in a container does not own the hierarchies, so
-// kubelet and runc make cgroups themselves.
+// kubeletPatches lets kubelets start on cgroup v1, which Kubernetes 1.35 and later reject by
+// default. It selects the cgroupfs driver, because systemd in a container does not own the v1
+// hierarchies.
 func kubeletPatches(h host) []string {
 	if h.cgroup != 1 {
 		return nil
@@ -48,14 +48,14 @@ func kubeletPatches(h host) []string {
 	return []string{"kind: KubeletConfiguration\nfailCgroupV1: false\ncgroupDriver: cgroupfs\n"}
 }
 
-// kubeProxyPatch lets kube-proxy say when it writes rules, and of what: a line for each
-// change of a Service, and a few for each writing.
+// kubeProxyPatch raises kube-proxy's verbosity so that it logs each Service change and each sync of
+// its rules.
 func kubeProxyPatch() string {
 	return fmt.Sprintf("kind: KubeProxyConfiguration\nlogging:\n  verbosity: %d\n", kubeproxy.Verbosity)
 }
 
-// containerdPatches say each thing for both versions of containerd's
-// configuration, since kind takes only those of the version that an image has.
+// containerdPatches returns each patch for both containerd configuration versions. kind applies
+// only the one that matches the image.
 func containerdPatches(h host) []string {
 	var out []string
 	for version, plugin := range map[int]string{2: "io.containerd.grpc.v1.cri", 3: "io.containerd.cri.v1.runtime"} {

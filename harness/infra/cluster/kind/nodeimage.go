@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// ErrNoImage: the image of the nodes is not here and cannot be made or pulled.
+// ErrNoImage means that the node image is missing and cannot be built or pulled.
 var ErrNoImage = errors.New("no image for the nodes")
 
 // ImageLabel marks node images that reckon built.
 const ImageLabel = "dev.reckon=kind-node"
 
-// resolved is an image that the engine has.
+// resolvedImage is an image that is present in the engine.
 type resolved struct{ ref, id string }
 
-// resolve makes sure that the engine has the image. What is here comes before
-// what would have to be made or fetched.
+// resolve ensures that the engine has the node image. It prefers a local image to pulling or
+// building one.
 func (n NodeImage) resolve(ctx context.Context, e engine, progress func(string)) (resolved, error) {
 	switch n.Want {
 	case "", "auto":
@@ -58,7 +58,7 @@ func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (r
 	return got, err
 }
 
-// have returns an image that the engine has, or pulls it.
+// ensureImage returns the image ref, pulling it if the engine does not have it.
 func have(ctx context.Context, e engine, ref string, progress func(string)) (resolved, error) {
 	id, err := e.imageID(ctx, ref)
 	if err != nil || id != "" {
@@ -67,8 +67,8 @@ func have(ctx context.Context, e engine, ref string, progress func(string)) (res
 	return pull(ctx, e, ref, progress)
 }
 
-// pulls is how often an image is asked for, and pullPause the time between: a line that
-// hiccups must not cost half an hour of building. kind asks five times.
+// pullAttempts is how often a pull is tried, pullPause apart, so that a brief network failure does
+// not trigger a half-hour build. kind tries five times.
 const pulls = 3
 
 var pullPause = 2 * time.Second
@@ -93,14 +93,14 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 	return resolved{ref, id}, err
 }
 
-// isFinal says whether a pull that failed would fail again: the registry has no such
-// image, the disk is full, or the engine hangs.
+// isPermanent reports whether retrying a failed pull is pointless: the image does not exist, the
+// disk is full, or the engine hangs.
 func isFinal(err error) bool {
 	return errors.Is(err, errNoAnswer) || slices.ContainsFunc([]string{"manifest unknown", "not found", "no space left on device"},
 		func(said string) bool { return strings.Contains(err.Error(), said) })
 }
 
-// build loads the image that reckon builds, unless the engine has it.
+// build builds Reckon's node image and loads it into the engine if it is missing.
 func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (resolved, error) {
 	if n.Build == nil {
 		return resolved{}, fmt.Errorf("%w: nothing to build it with", ErrNoImage)
@@ -127,7 +127,7 @@ func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (
 	return resolved{archive.Ref, id}, err
 }
 
-// explain says in words what an engine's full disk means.
+// explainDiskError adds a readable explanation when the engine's disk is full.
 func explain(err error) error {
 	if err != nil && strings.Contains(err.Error(), "no space left on device") {
 		return fmt.Errorf("the disk of the container engine is full: %w", err)

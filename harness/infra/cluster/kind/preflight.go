@@ -8,14 +8,13 @@ import (
 	"strings"
 )
 
-// ErrUnfit: the engine's machine cannot run nodes.
+// ErrUnsuitableHost means that the container engine's host cannot run kind nodes.
 var ErrUnfit = errors.New("nodes cannot run here")
 
-// host is what a privileged container sees of the engine's machine, which may be
-// another than this one.
+// host describes the engine's machine, which may be remote, as seen from a privileged container.
 type host struct {
 	cgroup       int    // version
-	capabilities uint64 // those that a privileged container gets
+	capabilities uint64 // bounding set of a privileged container
 	instances    int    // fs.inotify.max_user_instances
 	watches      int    // fs.inotify.max_user_watches
 	files        int    // limit of open files
@@ -23,13 +22,12 @@ type host struct {
 	disk         int64  // free for containers, bytes
 }
 
-// capSysResource is CAP_SYS_RESOURCE: without it nobody may raise a limit or lower
-// an OOM score.
+// capSysResource is CAP_SYS_RESOURCE, which is required to raise a limit or lower an OOM score.
 const capSysResource = 24
 
 func (h host) lacksSysResource() bool { return h.capabilities>>capSysResource&1 == 0 }
 
-// probeScript runs in the node image, whatever image that is.
+// probeScript prints the host's limits. It must work in any node image.
 const probeScript = `sed -n 's/^CapBnd:[[:space:]]*/caps /p' /proc/self/status
 echo instances $(cat /proc/sys/fs/inotify/max_user_instances)
 echo watches $(cat /proc/sys/fs/inotify/max_user_watches)
@@ -38,10 +36,10 @@ echo memory $(sed -n 's/^MemAvailable:[[:space:]]*\([0-9]*\).*/\1/p' /proc/memin
 echo disk $(df -Pk / | tail -1 | tr -s ' ' | cut -d' ' -f4)
 `
 
-// probeLabel marks containers that look at the machine.
+// probeLabel marks preflight containers.
 const probeLabel = "dev.reckon.probe"
 
-// probe starts a privileged container of the image and looks around in it.
+// probe runs probeScript in a privileged container and parses the result.
 func (e engine) probe(ctx context.Context, root, image string) (host, error) {
 	out, err := e.run(ctx, "run", "--rm", "--privileged", "--network", "none", "--label", probeLabel+"="+root,
 		"--entrypoint", "/bin/sh", image, "-c", probeScript)
@@ -56,7 +54,7 @@ func (e engine) probe(ctx context.Context, root, image string) (host, error) {
 	return h, err
 }
 
-// privilegedHint says what the engine's refusals mean.
+// privilegedHint returns a remedy for an engine's refusal to run a privileged container.
 func privilegedHint(err error) string {
 	switch text := err.Error(); {
 	case strings.Contains(text, "unable to apply caps"):
@@ -90,18 +88,18 @@ func parseProbe(out string) host {
 	return h
 }
 
-// Finding is one thing that was looked at. What says in a line what it is, what
-// that means and what to do about it.
+// HostCheck is the result of one preflight check. Message states the observed value and any remedy
+// in one line.
 type Finding struct {
 	OK bool
-	// Fatal: no cluster can come up.
+	// Fatal is true if no cluster can start.
 	Fatal bool
 	What  string
 }
 
-// What a node takes: kubelet, containerd and systemd watch files (kind's known
-// issues, "too many open files", ask for 512 and 524288 for several nodes); a node
-// with its control plane takes 1 GB.
+// Resources that nodes need. kubelet, containerd and systemd use inotify; kind's known issues ("too
+// many open files") recommend 512 instances and 524288 watches for several nodes. A control plane
+// node uses 1 GB of memory.
 const (
 	instancesPerNode = 60
 	watchesPerNode   = 20_000
@@ -111,7 +109,7 @@ const (
 	wantDisk         = 3 << 30
 )
 
-// findings judges a machine for a number of nodes.
+// checks compares the host's resources with what the given number of nodes needs.
 func (h host) findings(nodes int) []Finding {
 	need := int64(memoryFirstNode + (nodes-1)*memoryPerNode)
 	out := []Finding{
@@ -150,8 +148,8 @@ func atLeast(what string, got, want int, remedy string, fatal bool) Finding {
 	return f
 }
 
-// Examine is for doctor: the engine, and what a privileged container sees. That
-// needs an image, and none is fetched for it.
+// CheckHost checks the container engine and its host for `reckon doctor`. It checks host limits
+// only if a node image is already present, and never pulls one.
 func Examine(ctx context.Context, root string, nodes int) []Finding {
 	e, err := findEngine(ctx)
 	if err != nil {
@@ -172,7 +170,7 @@ func Examine(ctx context.Context, root string, nodes int) []Finding {
 	return append(append(out, Finding{OK: true, What: "privileged containers run"}), h.findings(nodes)...)
 }
 
-// anyNodeImage is a node image that the engine has, ours or kind's, "" if none.
+// anyNodeImage returns any local node image from Reckon or kind, or "" if there is none.
 func (e engine) anyNodeImage(ctx context.Context) (string, error) {
 	for _, filter := range []string{"label=" + ImageLabel, "reference=" + e.reference(repository)} {
 		out, err := e.run(ctx, "images", "--quiet", "--filter", filter)

@@ -11,23 +11,22 @@ var (
 	_ cluster.Preparer = (*Provider)(nil)
 )
 
-// Provider makes kind clusters for code that does not care which kind.
+// Provider implements cluster.Provider for kind clusters.
 type Provider struct {
-	// Config is the pattern. Its Options are replaced by those of each call.
+	// Config is the template for new clusters. Up replaces its Options.
 	Config Config
 }
 
-// Name is "kind".
+// Name returns "kind".
 func (p *Provider) Name() string { return providerName }
 
-// Fidelity is the line that every report prints.
+// Fidelity returns one line for reports that states what is real and what is simulated.
 func (p *Provider) Fidelity() string { return fidelity }
 
-// Offers lists what scenarios may need and find here.
+// Offers returns the capabilities of kind clusters.
 func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
 
-// Prepare makes sure that the engine has the image of the nodes. The error is
-// ErrNoImage if there is none to be had.
+// Prepare ensures that the engine has the node image. It returns ErrNoImage if none is available.
 func (p *Provider) Prepare(ctx context.Context) error {
 	cfg, err := p.Config.complete()
 	if err != nil {
@@ -41,7 +40,7 @@ func (p *Provider) Prepare(ctx context.Context) error {
 	return err
 }
 
-// Up makes a cluster.
+// Up creates a cluster and waits until it is ready.
 func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluster, error) {
 	cfg := p.Config
 	cfg.Options = opts
@@ -52,7 +51,7 @@ func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluste
 	return c, nil
 }
 
-// List returns the clusters of the root.
+// List returns the clusters under the root directory.
 func (p *Provider) List(ctx context.Context) ([]cluster.Summary, error) {
 	return List(ctx, p.Config.Root)
 }
@@ -62,7 +61,7 @@ func (p *Provider) Down(ctx context.Context, name string) error {
 	return Down(ctx, p.Config.Root, name)
 }
 
-// Clean removes what crashes left.
+// Clean removes what crashed runs left behind, or every cluster if all is true.
 func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.Removed, error) {
 	return Clean(ctx, p.Config.Root, all)
 }

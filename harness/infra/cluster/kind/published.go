@@ -12,9 +12,8 @@ import (
 // repository is where kind publishes its node images.
 const repository = "kindest/node"
 
-// published are kind's node images by the version of Kubernetes that they run, with the
-// digests that the notes of its releases give. There is none for most patch releases.
-// Images of older releases of kind work as a rule, and are not promised to.
+// published maps Kubernetes versions to the node image digests in kind's release notes. Most patch
+// releases have no image. Images from older kind releases usually work, without a guarantee.
 var published = map[string]string{
 	// v0.33.0
 	"v1.37.0":  "sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5",
@@ -34,9 +33,9 @@ var published = map[string]string{
 	"v1.31.14": "sha256:6f86cf509dbb42767b6e79debc3f2c32e4ee01386f0489b3b2be24b0a55aac2b",
 }
 
-// pinnedImage is kind's image of a Kubernetes version, empty for the one that kind
-// itself takes: by digest if it is known. What is not known may have been published
-// since, under the tag that it would have.
+// pinnedImage returns kind's node image for a Kubernetes version, or kind's default if the version
+// is empty. It uses the digest if known. Otherwise it uses the tag, which may have been published
+// since.
 func pinnedImage(kubernetes string) string {
 	if kubernetes == "" {
 		return defaults.Image
@@ -48,21 +47,21 @@ func pinnedImage(kubernetes string) string {
 	return tagged
 }
 
-// tagOf is an image without its digest: what it is called that was loaded from a file.
+// tagOf strips the digest from ref. An image loaded from a file is known only by its tag.
 func tagOf(ref string) string {
 	tagged, _, _ := strings.Cut(ref, "@")
 	return tagged
 }
 
-// publishedVersions lists them, newest first.
+// publishedVersions lists the Kubernetes versions with a published image, newest first.
 func publishedVersions() string {
 	versions := slices.SortedFunc(maps.Keys(published), func(a, b string) int { return semver.Compare(b, a) })
 	return strings.Join(versions, ", ")
 }
 
-// reference is how the engine is asked for one of kind's images: podman takes neither a
-// tag beside a digest nor, on most machines, a name without its registry (kind does the
-// same: pkg/cluster/internal/providers/podman/images.go, sanitizeImage).
+// reference converts a kind image name to the form that the engine accepts. podman rejects a tag
+// combined with a digest and usually needs the registry name. kind does the same
+// (pkg/cluster/internal/providers/podman/images.go, sanitizeImage).
 func (e engine) reference(image string) string {
 	if e.name != "podman" {
 		return image

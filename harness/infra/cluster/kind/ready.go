@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// awaitReady waits until pods can be created, run and find each other by name.
-// Ending without that, it says what was missing.
+// awaitReady waits until pods can be created, run and resolve DNS names. If ctx ends first, the
+// error states what was not ready.
 func awaitReady(ctx context.Context, client clientset.Interface, n int) error {
 	var missing string
 	err := wait.PollUntilContextCancel(ctx, poll, true, func(ctx context.Context) (bool, error) {
@@ -29,7 +29,7 @@ func awaitReady(ctx context.Context, client clientset.Interface, n int) error {
 	return err
 }
 
-// lacks says what is not ready, "" for nothing.
+// notReadyReason returns why the cluster is not ready, or "" if it is.
 func lacks(ctx context.Context, client clientset.Interface, n int) string {
 	list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {

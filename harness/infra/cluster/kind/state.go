@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// layout knows where things are in the directory of one cluster.
+// layout provides the paths in a cluster's directory.
 //
-//	<root>/<name>/cluster.json   what the cluster is
-//	              kubeconfig     for people and programs, administrator
-//	              mark/          mounted into every node: this is how we know ours
-//	<root>/.logs/<name>/         of a cluster that did not come up
+//	<root>/<name>/cluster.json   cluster state
+//	              kubeconfig     administrator access
+//	              mark/          mounted into every node to identify it as Reckon's
+//	<root>/.logs/<name>/         logs of a cluster that failed to start
 type layout struct{ dir string }
 
 func (l layout) state() string      { return filepath.Join(l.dir, "cluster.json") }
@@ -29,7 +29,7 @@ func layoutOf(root, name string) layout { return layout{filepath.Join(root, name
 
 func logDir(root, name string) string { return filepath.Join(root, ".logs", name) }
 
-// markedName is the cluster that a mark belongs to, if it is one of this root.
+// markedName returns the name of the cluster that a mark belongs to, and whether it is under root.
 func markedName(root, mark string) (string, bool) {
 	rest, ok := strings.CutPrefix(mark, root+string(filepath.Separator))
 	if !ok {
@@ -45,7 +45,7 @@ const (
 	phaseReady    = "ready"
 )
 
-// state is cluster.json: enough for another process to list and clean up.
+// state is the content of cluster.json. Other processes use it to list and clean up the cluster.
 type state struct {
 	Name       string            `json:"name"`
 	Phase      string            `json:"phase"`
@@ -59,12 +59,12 @@ type state struct {
 	Labels     map[string]string `json:"labels,omitempty"`
 }
 
-// abandoned says whether nobody will ever take this cluster down.
+// abandoned reports whether the owner exited without removing or detaching the cluster.
 func (s *state) abandoned() bool {
 	return !s.Owner.Alive() && (!s.Detached || s.Phase != phaseReady)
 }
 
-// write replaces the file: readers see it whole.
+// write atomically replaces the state file.
 func (s *state) write(l layout) error {
 	raw, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
@@ -76,7 +76,7 @@ func (s *state) write(l layout) error {
 	return os.Rename(l.state()+".next", l.state())
 }
 
-// readStates reads every cluster below a root.
+// readStates reads the state of every cluster under root.
 func readStates(root string) (map[string]*state, error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, os.ErrNotExist) {
@@ -108,7 +108,7 @@ func readStates(root string) (map[string]*state, error) {
 	return out, errors.Join(errs...)
 }
 
-// claim makes the cluster's directory: a name is taken or it is not.
+// createDir atomically creates the cluster's directory, or returns ErrNameTaken.
 func (s *state) claim(root string) error {
 	l := layoutOf(root, s.Name)
 	if err := os.MkdirAll(root, 0o700); err != nil {

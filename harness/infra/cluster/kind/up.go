@@ -19,12 +19,12 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// ErrNameTaken: there is a cluster of that name, ours or not.
+// ErrNameTaken means that a cluster with this name exists, whether or not Reckon created it.
 var ErrNameTaken = errors.New("the name is taken")
 
-// Up makes a cluster and returns when pods can be created, scheduled and run. If
-// that fails, or the context ends, nothing is left but logs, or a
-// cluster.LeftError says what.
+// Up creates a cluster and waits until pods can be created, scheduled and run. If it fails or ctx
+// ends, it removes everything except logs, or returns a cluster.CleanupError that lists what
+// remains.
 func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 	cfg, err := cfg.complete()
 	if err != nil {
@@ -57,7 +57,7 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// preflight refuses what cannot come up, and tells of what may trouble it.
+// preflight checks the host. It returns fatal problems as errors and reports others as progress.
 func preflight(ctx context.Context, e engine, cfg Config, image string) (host, error) {
 	if err := os.MkdirAll(cfg.Root, 0o700); err != nil {
 		return host{}, err
@@ -77,7 +77,7 @@ func preflight(ctx context.Context, e engine, cfg Config, image string) (host, e
 	return h, nil
 }
 
-// create claims the name. Nothing runs yet.
+// create reserves the cluster's name. It starts no node.
 func create(ctx context.Context, cfg Config, e engine, image resolved, h host) (*Cluster, error) {
 	owner, err := process.Self()
 	if err != nil {
@@ -105,7 +105,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolved, h host) (
 	return c, nil
 }
 
-// readyTimeout is far beyond what a start takes on a busy machine.
+// readyTimeout is far longer than a startup on a busy machine.
 const readyTimeout = 6 * time.Minute
 
 func (c *Cluster) boot(ctx context.Context) error {
@@ -144,8 +144,8 @@ func (c *Cluster) boot(ctx context.Context) error {
 	return nil
 }
 
-// makeNodes lets kind make the nodes. Its call cannot be cancelled: when the
-// context ends, the nodes are removed under it until it gives up.
+// makeNodes calls kind to create the nodes. That call cannot be canceled, so when ctx ends,
+// makeNodes keeps removing the nodes until the call returns.
 func (c *Cluster) makeNodes(ctx context.Context) error {
 	release, err := c.engine.useNetwork(ctx, c.cfg.Root)
 	if err != nil {
@@ -156,14 +156,14 @@ func (c *Cluster) makeNodes(ctx context.Context) error {
 	go func() {
 		result <- c.kind.Create(c.cfg.Name,
 			kindcluster.CreateWithV1Alpha4Config(clusterConfig(c.cfg, c.host, c.image.ref)),
-			kindcluster.CreateWithRetain(true), // logs are collected first, and only ours is removed
+			kindcluster.CreateWithRetain(true), // keep failed nodes for their logs; Down removes them
 			kindcluster.CreateWithKubeconfigPath(c.lay.kubeconfig()),
 			kindcluster.CreateWithDisplayUsage(false), kindcluster.CreateWithDisplaySalutation(false))
 	}()
 	select {
 	case err := <-result:
-		// One of its commands may have been killed by the interrupt that we are
-		// about to hear of: what it asked the engine for may still appear.
+		// An interrupt may have killed one of kind's commands before it canceled ctx. The node that
+		// the command requested may still appear.
 		c.interrupted = err != nil
 		return describe(err)
 	case <-ctx.Done():
@@ -172,19 +172,19 @@ func (c *Cluster) makeNodes(ctx context.Context) error {
 	giveUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
 	for {
-		// A failure shows when it is done for good, in Down.
+		// Down repeats the removal and reports any error.
 		_ = c.removeNodes(giveUp)
 		select {
 		case <-result:
 			return context.Cause(ctx)
-		case <-giveUp.Done(): // the engine hangs, and kind with it
+		case <-giveUp.Done(): // the engine hangs, which blocks kind
 			return context.Cause(ctx)
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }
 
-// describe adds what a failed command of kind printed last.
+// describe adds the output of a failed kind command to err.
 func describe(err error) error {
 	run := kindexec.RunErrorForError(err)
 	if run == nil {
@@ -201,13 +201,13 @@ type commandError struct {
 
 func (e *commandError) Unwrap() error { return e.err }
 
-// frame is a line of a stack trace: a function or a place, without a blank in it.
+// stackFrame matches a function name or source location in a stack trace.
 var frame = regexp.MustCompile(`^\s*\S+(\.go:\d+|\.\S+)$`)
 
-// debugLine is klog's, not of a warning or an error.
+// debugLine matches an info-level klog line.
 var debugLine = regexp.MustCompile(`^I\d{4} `)
 
-// Error leaves out what kubeadm prints for those who debug it.
+// Error returns the last ten lines of output, without kubeadm's stack traces and debug logs.
 func (e *commandError) Error() string {
 	var said []string
 	for line := range strings.Lines(e.output) {
@@ -232,8 +232,8 @@ func (c *Cluster) connect() error {
 	return err
 }
 
-// nodes are kind's handles, all of them ours. Its call takes no context: one that
-// ends leaves it behind.
+// nodes returns kind's handles for the cluster's nodes. kind's call takes no context, so it keeps
+// running in the background if ctx ends.
 func (c *Cluster) nodes(ctx context.Context) ([]nodes.Node, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit("ps"), fmt.Errorf("listing the nodes: %w within %s", errNoAnswer, limit("ps")))
 	defer cancel()
@@ -252,10 +252,10 @@ func (c *Cluster) nodes(ctx context.Context) ([]nodes.Node, error) {
 	}
 }
 
-// logsTimeout bounds the collection of logs of a cluster that is going away.
+// logsTimeout limits log collection before a failed cluster is removed.
 const logsTimeout = 30 * time.Second
 
-// withLogs collects logs of a cluster that did not come up and says where they are.
+// withLogs collects the logs of a cluster that failed to start and adds their path to err.
 func (c *Cluster) withLogs(ctx context.Context, err error) error {
 	dir := logDir(c.cfg.Root, c.cfg.Name)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logsTimeout)

@@ -1,4 +1,5 @@
-// Package providers makes the provider of a name out of what was built or can be.
+// Package providers constructs cluster providers by name and connects them to built binaries and
+// images.
 package providers
 
 import (
@@ -14,18 +15,18 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 )
 
-// Means are what providers make clusters of; each takes what it has a use for.
+// Config holds the inputs for all providers. Each provider uses only the fields it needs.
 type Means struct {
-	// Root is the directory of all clusters.
+	// Root is the directory that holds all clusters.
 	Root string
-	// Parts are built components by name.
+	// Artifacts maps component names to their builds.
 	Parts   map[string]toolchain.Artifact
 	Builder *toolchain.Builder
-	// Kubernetes is a release, empty for the pinned one.
+	// Kubernetes is the Kubernetes version. Empty means the pinned version.
 	Kubernetes string
-	// NodeImage is auto (or empty), build, or a reference.
+	// NodeImage is "auto" (or empty), "build", or an image reference.
 	NodeImage string
-	// Progress, if set, is told what is being done.
+	// Progress, if set, is called with a description of each step.
 	Progress func(step string)
 }
 
@@ -40,7 +41,7 @@ var makers = map[string]func(Means) (cluster.Provider, error){
 	cluster.Kind: func(m Means) (cluster.Provider, error) { return Kind(m), nil },
 }
 
-// New makes the provider of a name.
+// New returns the named provider.
 func New(name string, m Means) (cluster.Provider, error) {
 	if _, err := cluster.Describe(name); err != nil {
 		return nil, err
@@ -52,18 +53,18 @@ func New(name string, m Means) (cluster.Provider, error) {
 	return make(m)
 }
 
-// All can list and remove clusters below a root, and make none.
+// All returns every provider, configured only to list and remove the clusters under root.
 func All(root string) []cluster.Provider {
 	return []cluster.Provider{
 		&embedded.Provider{Config: embedded.Config{Root: root}}, &kind.Provider{Config: kind.Config{Root: KindRoot(root)}},
 	}
 }
 
-// KindRoot holds kind clusters, each in a directory of its own. An embedded cluster cannot
-// have its name.
+// KindRoot returns the directory under root that holds kind clusters. Its name is not a valid
+// cluster name, so it cannot collide with an embedded cluster.
 func KindRoot(root string) string { return filepath.Join(root, ".kind") }
 
-// Embedded makes clusters that run built parts.
+// NewEmbedded returns an embedded provider that runs the binaries in m.Artifacts.
 func Embedded(m Means) (*embedded.Provider, error) {
 	cfg := embedded.Config{Root: m.Root, Versions: map[string]string{}, Digests: map[string]string{}, Progress: m.Progress}
 	manager := component.Kubernetes
@@ -99,7 +100,7 @@ func Embedded(m Means) (*embedded.Provider, error) {
 	return &embedded.Provider{Config: cfg}, nil
 }
 
-// Kind makes clusters of containers.
+// NewKind returns a kind provider that can build its node image with m.Builder.
 func Kind(m Means) *kind.Provider {
 	req := toolchain.Request{Component: "kind-node", Version: m.Kubernetes}
 	return &kind.Provider{Config: kind.Config{

@@ -1,6 +1,5 @@
-// Package e2eframework plugs embedded clusters into suites of
-// sigs.k8s.io/e2e-framework. It is a package of its own so that programs that
-// only want a cluster do not link the framework and the package testing.
+// Package e2eframework adapts embedded clusters to sigs.k8s.io/e2e-framework. It is a separate
+// package so that other users of embedded clusters do not link the framework or package testing.
 package e2eframework
 
 import (
@@ -25,8 +24,7 @@ type Provider struct {
 	cluster *embedded.Cluster
 }
 
-// New makes an adapter. The binaries come from the configuration or WithPath,
-// not from WithVersion: a cluster is five programs.
+// New returns a Provider. Set the five binaries in cfg or with WithPath; WithVersion has no effect.
 func New(cfg embedded.Config) *Provider { return &Provider{cfg: cfg} }
 
 // WithName names the cluster.
@@ -35,10 +33,10 @@ func (p *Provider) WithName(name string) support.E2EClusterProvider {
 	return p
 }
 
-// WithVersion changes nothing: the version is that of the configured binaries.
+// WithVersion has no effect, because the configured binaries determine the version.
 func (p *Provider) WithVersion(string) support.E2EClusterProvider { return p }
 
-// WithPath takes a directory that holds the five programs.
+// WithPath sets the directory that holds the five component binaries.
 func (p *Provider) WithPath(path string) support.E2EClusterProvider {
 	p.cfg.Binaries = embedded.BinariesIn(path)
 	return p
@@ -52,7 +50,7 @@ func (p *Provider) WithOpts(opts ...support.ClusterOpts) support.E2EClusterProvi
 	return p
 }
 
-// SetDefaults changes nothing: Create fills in defaults.
+// SetDefaults has no effect, because Create applies the defaults.
 func (p *Provider) SetDefaults() support.E2EClusterProvider { return p }
 
 // Create makes the cluster and returns the kubeconfig's path.
@@ -71,12 +69,12 @@ func (p *Provider) Create(ctx context.Context, args ...string) (string, error) {
 	return c.Kubeconfig(), nil
 }
 
-// CreateWithConfig refuses: an embedded cluster has no configuration file.
+// CreateWithConfig returns an error, because embedded clusters have no configuration file.
 func (p *Provider) CreateWithConfig(context.Context, string) (string, error) {
 	return "", errors.New("embedded cluster: configuration files are not supported; use Create")
 }
 
-// GetKubeconfig is the kubeconfig's path, or empty before Create.
+// GetKubeconfig returns the kubeconfig's path, or "" before Create.
 func (p *Provider) GetKubeconfig() string {
 	if p.cluster == nil {
 		return ""
@@ -84,7 +82,7 @@ func (p *Provider) GetKubeconfig() string {
 	return p.cluster.Kubeconfig()
 }
 
-// GenerateKubeconfig is the same file: there is only one administrator.
+// GenerateKubeconfig returns the path of the existing administrator kubeconfig.
 func (p *Provider) GenerateKubeconfig(...string) (string, error) {
 	if p.cluster == nil {
 		return "", errors.New("embedded cluster: not created yet")
@@ -92,7 +90,7 @@ func (p *Provider) GenerateKubeconfig(...string) (string, error) {
 	return p.cluster.Kubeconfig(), nil
 }
 
-// GetKubectlContext is the context in the kubeconfig.
+// GetKubectlContext returns the name of the kubeconfig's context.
 func (p *Provider) GetKubectlContext() string {
 	if p.cluster == nil {
 		return p.cfg.Name
@@ -118,10 +116,10 @@ func (p *Provider) Destroy(ctx context.Context) error {
 	return err
 }
 
-// WaitForControlPlane has nothing to wait for: Create returns a ready cluster.
+// WaitForControlPlane returns immediately, because Create returns a ready cluster.
 func (p *Provider) WaitForControlPlane(context.Context, klient.Client) error { return nil }
 
-// KubernetesRestConfig is the administrator's, or nil before Create.
+// KubernetesRestConfig returns the administrator's client configuration, or nil before Create.
 func (p *Provider) KubernetesRestConfig() *rest.Config {
 	if p.cluster == nil {
 		return nil

@@ -1,4 +1,4 @@
-// Command hello answers requests, once it has found the API server by name.
+// Command hello is an HTTP server that is ready once it can resolve the API server's DNS name.
 package main
 
 import (
