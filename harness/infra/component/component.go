@@ -18,38 +18,39 @@ const (
 // about the components, not a failure of the script.
 var ErrNotReached = errors.New("not reached")
 
-// Istiod is how istiod is run.
+// IstiodSpec specifies how to run istiod.
 type Istiod struct {
-	// Version of the component; empty: the cell's.
+	// Version is the istiod version. Empty means the cell's version.
 	Version  string
 	Replicas int
-	// ConnectionAge is keepaliveMaxServerConnectionAge.
+	// ConnectionAge sets keepaliveMaxServerConnectionAge.
 	ConnectionAge time.Duration
-	// RequestLimit is PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and
-	// replica; 0: istiod's own, 15 + 5 for each of GOMAXPROCS.
+	// RequestLimit sets PILOT_MAX_REQUESTS_PER_SECOND, in new streams per second per replica. 0
+	// means istiod's default, 15 + 5 * GOMAXPROCS.
 	RequestLimit float64
-	// CPUs is GOMAXPROCS; 0: 1, which charts up to Istio 1.31 set for a limit of up to one core.
-	// Pods have a limit of so many cores, processes none. A CPULimit takes its place.
+	// CPUs sets GOMAXPROCS. 0 means 1, which charts up to Istio 1.31 set for limits up to one core.
+	// Pods also get a limit of that many cores; processes do not. CPULimit overrides it.
 	CPUs int
-	// CPULimit is limits.cpu in thousandths of a core, which the kernel enforces, and
-	// rounded up it is GOMAXPROCS; 0: see CPUs.
+	// CPULimit is limits.cpu in millicores, enforced by the kernel. Rounded up to cores, it also
+	// sets GOMAXPROCS. 0 means that CPUs applies.
 	CPULimit int
-	// OwnProcs: nobody sets GOMAXPROCS, and Go's runtime chooses one, as in pods of Istio
-	// 1.32 and later. Up to 1.31 the chart always sets it, so there this is for processes.
+	// DefaultGOMAXPROCS leaves GOMAXPROCS unset so that the Go runtime chooses it, as in Istio 1.32
+	// and later. Charts up to 1.31 always set it, so with those versions this works only for
+	// processes.
 	OwnProcs bool
-	// MemoryLimit is a limit in bytes; 0: none. A pod is killed beyond it. A process is
-	// only told of it, as istiod tells itself: GOMEMLIMIT is nine tenths of it.
+	// MemoryLimit is in bytes, and 0 means no limit. A pod that exceeds it is killed. A process
+	// only gets GOMEMLIMIT at 90 % of it, as istiod would set in a pod.
 	MemoryLimit int64
-	// Args are further arguments.
+	// Args are additional istiod arguments.
 	Args []string
 }
 
-// Eviction says how replicas are taken away.
+// Eviction specifies how istiod replicas are removed.
 type Eviction struct {
-	// By is "SIGTERM", "SIGKILL" or "SIGSTOP" for processes, "eviction" (the
-	// Eviction API), "delete" or "force" (no grace period) for pods.
+	// Method is "SIGTERM", "SIGKILL" or "SIGSTOP" for processes. For pods it is "eviction" (the
+	// Eviction API), "delete" or "force" (no grace period).
 	By string
-	// ReplacedAfter is how long after it was taken away a process is started in its
-	// place; negative: never. Pods are replaced by their Deployment, at once.
+	// ReplacedAfter is the delay before a removed process is replaced. Negative means never. Pods
+	// are replaced immediately by their Deployment.
 	ReplacedAfter time.Duration
 }

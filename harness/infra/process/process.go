@@ -80,7 +80,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	cmd := exec.Command(spec.Path, spec.Args...)
 	cmd.Dir = spec.Dir
 	cmd.Stdout, cmd.Stderr = sink.writer, sink.writer
-	if spec.Stdin != nil { // a nil *os.File in an interface would not be none
+	if spec.Stdin != nil { // a nil *os.File would be a non-nil interface
 		cmd.Stdin = spec.Stdin
 	}
 	if spec.Stdout != nil {
@@ -96,7 +96,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 		start = func() error { return spec.Within(cmd.SysProcAttr, cmd.Start) }
 	}
 	if err := s.spawner.do(start); err != nil {
-		if cmd.Process != nil { // it is there, and not as it is wanted
+		if cmd.Process != nil { // the fork succeeded, but WrapStart failed
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
 		}
@@ -108,8 +108,8 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	}
 	p := &Process{spec: spec, cmd: cmd, log: sink, sup: s, started: s.opts.Clock.Now(), done: make(chan struct{})}
 	sink.started()
-	// The child cannot be reaped before wait runs, so this reads the right one
-	// even if it is dead already.
+	// The PID cannot be reused before wait reaps the child, so this identifies the right process
+	// even if it has exited.
 	if p.identity, err = identify(cmd.Process.Pid); err != nil {
 		p.identity = Identity{PID: cmd.Process.Pid}
 	}
@@ -117,12 +117,12 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	return p, nil
 }
 
-// wait sees the child to its end.
+// wait waits for the child to exit, reaps it and reports an unexpected exit.
 func (p *Process) wait() {
 	awaitExit(p.identity.PID)
 	p.mu.Lock()
-	// The dead child still holds its id and its group: whatever it left behind
-	// in the group can be killed without hitting a stranger.
+	// The unreaped child still holds its PID and process group, so killing the group cannot hit an
+	// unrelated process.
 	signalGroup(p.identity.PID, syscall.SIGKILL)
 	waitErr := p.cmd.Wait()
 	p.reaped = true
@@ -146,28 +146,28 @@ func (p *Process) exitError(waitErr error) error {
 	}
 }
 
-// Name is Spec.Name.
+// Name returns Spec.Name.
 func (p *Process) Name() string { return p.spec.Name }
 
-// PID is the process id.
+// PID returns the process ID.
 func (p *Process) PID() int { return p.identity.PID }
 
-// Identity names the process for good.
+// Identity returns the process's unique identity.
 func (p *Process) Identity() Identity { return p.identity }
 
-// Path is the binary.
+// Path returns the path of the binary.
 func (p *Process) Path() string { return p.spec.Path }
 
-// LogPath is the file that the child writes to.
+// LogPath returns the path of the child's log file.
 func (p *Process) LogPath() string { return p.spec.LogPath }
 
-// Started is when the child was started.
+// Started returns the child's start time.
 func (p *Process) Started() time.Time { return p.started }
 
-// Done is closed when the child has ended and its log is complete.
+// Done returns a channel that is closed when the child has exited and its log is complete.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Running says whether the child has not ended.
+// Running reports whether the child has not exited yet.
 func (p *Process) Running() bool {
 	select {
 	case <-p.done:
@@ -177,8 +177,8 @@ func (p *Process) Running() bool {
 	}
 }
 
-// Err is nil while the child runs and after an end that was asked for, and an
-// *ExitError after it ended by itself.
+// Err returns an *ExitError if the child exited unexpectedly. It returns nil while the child runs
+// and after a requested stop.
 func (p *Process) Err() error {
 	select {
 	case <-p.done:
@@ -191,8 +191,8 @@ func (p *Process) Err() error {
 // Tail returns the last n lines that the child wrote.
 func (p *Process) Tail(n int) []string { return tail(p.spec.LogPath, p.log.offset, n) }
 
-// Stop sends SIGTERM, and SIGKILL when the grace period or the context ends. It
-// returns when the child is gone. Stopping a child that has ended is fine.
+// Stop sends SIGTERM, then SIGKILL after the grace period or when ctx ends. It returns when the
+// child has exited. Stopping an exited child is not an error.
 func (p *Process) Stop(ctx context.Context, grace time.Duration) error {
 	p.Ask(syscall.SIGTERM)
 	timer := p.sup.opts.Clock.NewTimer(grace)
@@ -206,8 +206,8 @@ func (p *Process) Stop(ctx context.Context, grace time.Duration) error {
 	return p.Kill(context.WithoutCancel(ctx))
 }
 
-// Ask sends a signal that asks for the end, and does not wait for it. A child that
-// was stopped with SIGSTOP counts as asked: it ends when it is killed.
+// RequestStop sends sig without waiting and marks the child's exit as expected. This also applies
+// to SIGSTOP, after which the child exits only when killed.
 func (p *Process) Ask(sig syscall.Signal) error {
 	p.asked.Store(true)
 	return p.signal(sig)
@@ -223,8 +223,8 @@ func (p *Process) kill() {
 	p.Ask(syscall.SIGKILL)
 }
 
-// Signal sends a signal to the child and its group without asking for its end,
-// e.g. SIGSTOP and SIGCONT for a drill that freezes a controller.
+// Signal sends sig to the child's process group without marking an exit as expected, e.g. SIGSTOP
+// and SIGCONT to freeze and resume a controller.
 func (p *Process) Signal(sig syscall.Signal) error { return p.signal(sig) }
 
 func (p *Process) signal(sig syscall.Signal) error {

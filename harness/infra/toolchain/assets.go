@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// copyAssets copies the component's assets from root to <out>/assets, under
-// their paths in the module. A pattern without files is an error: a component
-// without its CRDs would fail much later and less clearly.
+// copyAssets copies the component's assets from root to <out>/assets, keeping their relative paths.
+// A pattern without matches is an error, because missing CRDs would cause a confusing failure
+// later.
 func copyAssets(c Component, root, out string) error {
 	for _, pattern := range c.Assets {
 		files, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(pattern)))
@@ -50,7 +50,7 @@ func copyFile(from, to string, mode fs.FileMode) error {
 	return writeFile(f, to, mode)
 }
 
-// writeFile makes a file that is not there yet, and the directories above it.
+// writeFile creates a new file and its parent directories. It fails if the file exists.
 func writeFile(from io.Reader, to string, mode fs.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -63,9 +63,8 @@ func writeFile(from io.Reader, to string, mode fs.FileMode) error {
 	return errors.Join(err, f.Close())
 }
 
-// moduleAssets brings the assets of programs that were not compiled here: out of
-// the module of the same version, whose checksum it returns. Without assets it
-// does nothing.
+// moduleAssets extracts the assets for downloaded binaries from the Go module of the same version,
+// and returns the module's checksum. It does nothing if the component has no assets.
 func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work string) (sum string, err error) {
 	if len(s.component.Assets) == 0 {
 		return "", nil
@@ -108,8 +107,7 @@ func (s *releaseSource) moduleByGo(ctx context.Context, query, work string) (arc
 	return m.Zip, m.Sum, err
 }
 
-// unzipAssets writes the files of a module's archive that the component's patterns
-// name, under their paths in the module.
+// unzipAssets extracts the component's assets from a module archive into root.
 func unzipAssets(archive string, c Component, root string) error {
 	z, err := zip.OpenReader(archive)
 	if err != nil {

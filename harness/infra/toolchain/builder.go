@@ -1,7 +1,6 @@
-// Package toolchain builds the components that drills need (the Kubernetes
-// control plane, etcd, kwok, Argo Rollouts) from their Go modules, or from a
-// directory with patched sources, and keeps the binaries in a cache keyed by
-// everything that decides their content.
+// Package toolchain provides the binaries and images that drills need, such as the Kubernetes
+// control plane, etcd, kwok, Argo Rollouts and istiod. It downloads releases, or compiles Go
+// modules or a local directory. Results are cached under a hash of all build inputs.
 package toolchain
 
 import (
@@ -19,24 +18,22 @@ import (
 	"time"
 )
 
-// Builder gets components into a cache. The zero value works: every field
-// has a default. A Builder may be used by several goroutines, and several
-// processes may use one cache.
+// Builder downloads or compiles components into a cache. The zero value is ready to use. A Builder
+// is safe for concurrent use, and several processes can share one cache.
 type Builder struct {
 	Cache      string           // directory; default: reckon below the user's cache directory
 	Components []Component      // default: Catalogue()
 	Progress   Progress         // default: none
 	Now        func() time.Time // default: time.Now
 	Go         string           // go command, a name or a path; default: go
-	Env        []string         // of the programs that are called; default: os.Environ()
+	Env        []string         // environment for subprocesses; default: os.Environ()
 
-	// From are the sources that may serve, in the order in which they are tried.
-	// Default: those of RECKON_FROM in Env, else Choices().
+	// From lists the allowed sources in the order they are tried. Default: RECKON_FROM in Env,
+	// otherwise SelectableSources().
 	From []string
-	// Mirrors serve what other hosts have. Default: those of RECKON_MIRRORS in Env.
+	// Mirrors redirect downloads to other hosts. Default: RECKON_MIRRORS in Env.
 	Mirrors []Mirror
-	// Patience is how long a host may say nothing before the next source is tried.
-	// Default: 20 s.
+	// IdleTimeout is how long a host may send no data before the download fails. Default: 20 s.
 	Patience time.Duration
 	// Backoff is the wait before the first retry of a failed download. Default: 1 s.
 	Backoff time.Duration
@@ -44,7 +41,7 @@ type Builder struct {
 	hasIPv6Loopback func() bool // replaces the probe in tests
 }
 
-// DefaultCache is the cache that a Builder uses if it is not told another.
+// DefaultCache returns the cache directory used when Builder.Cache is empty.
 func DefaultCache() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -53,18 +50,16 @@ func DefaultCache() (string, error) {
 	return filepath.Join(dir, "reckon"), nil
 }
 
-// keyFormat changes when the meaning of an entry's content does.
+// keyFormat must be incremented when the meaning of a cache entry changes.
 const keyFormat = 2
 
-// Build returns the component from the cache, else from the first of its sources
-// that can serve it. One builder at a time works on one version; others wait for it
-// and take its result.
+// Build returns a component from the cache, or from the first source that can provide it.
+// Concurrent builds of the same version wait for the first and share its result.
 //
-// Errors match ErrUnknownComponent, ErrVersionUnavailable, ErrGoTooOld (both
-// as *VersionError, with the versions that can be had), ErrNoNetwork,
-// ErrChecksum, ErrNoSpace, ErrNoGo or ErrDirectory, or are a *CompileError: of the
-// last source, with what the others said. A cancelled ctx ends the compilers and
-// returns its cause.
+// An error comes from the last source and mentions the earlier failures. It is a *CompileError, a
+// *VersionError (ErrVersionUnavailable or ErrGoTooOld), or matches ErrUnknownComponent,
+// ErrNoNetwork, ErrChecksum, ErrNoSpace, ErrNoGo or ErrDirectory. If ctx is canceled, Build kills
+// the compilers and returns the cause.
 func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -77,7 +72,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
 	return s.obtain(ctx, o)
 }
 
-// Cached says whether Build would take the component from the cache.
+// Cached reports whether Build would find the component in the cache.
 func (b *Builder) Cached(req Request) bool {
 	s, err := b.workshop()
 	if err != nil {
@@ -91,12 +86,12 @@ func (b *Builder) Cached(req Request) bool {
 	return ok
 }
 
-// order is a request with those who can serve it.
+// buildPlan is a resolved request with the sources that can provide it.
 type order struct {
 	component Component
 	offers    []offer // at least one
 	meter     *meter
-	skipped   []string // why sources that the user allows are not among the offers
+	skipped   []string // why allowed sources are not candidates
 }
 
 func (s *workshop) order(req Request) (order, error) {
@@ -123,10 +118,10 @@ func (s *workshop) order(req Request) (order, error) {
 	return order{c, offers, m, skipped}, err
 }
 
-// offer is what one source would make.
+// candidate is a source together with the artifact that it would produce.
 type offer struct {
 	source Source
-	made   Artifact // as far as it is known before
+	made   Artifact // only the fields known before building
 }
 
 func (s *workshop) offers(c Component, sources []Source) ([]offer, error) {
@@ -143,7 +138,7 @@ func (s *workshop) offers(c Component, sources []Source) ([]offer, error) {
 	return out, nil
 }
 
-// workshop is a builder with its defaults filled in.
+// session is a Builder with its defaults applied.
 type workshop struct {
 	components []Component
 	cache      cache
@@ -181,12 +176,12 @@ func (b *Builder) workshop() (*workshop, error) {
 			return nil, fmt.Errorf("RECKON_MIRRORS: %w", err)
 		}
 	}
-	// The programs that are called run in other directories than ours.
+	// Use an absolute path, because subprocesses run in other directories.
 	s.cache.dir, err = filepath.Abs(s.cache.dir)
 	return s, err
 }
 
-// golang finds the go command and its release.
+// findGo locates the go command and reads its version.
 func (s *workshop) golang(ctx context.Context) (*goCommand, error) {
 	g, err := newGoCommand(cmp.Or(s.builder.Go, "go"), s.env)
 	if err != nil {
@@ -196,8 +191,8 @@ func (s *workshop) golang(ctx context.Context) (*goCommand, error) {
 	return g, err
 }
 
-// key hashes everything that decides an entry's content, but for the Go that
-// compiles it: what an older one made does the same, and its manifest names it.
+// key hashes all inputs that determine a cache entry. It omits the Go version, because binaries
+// from an older Go behave the same; the manifest records it.
 func (s *workshop) key(c Component, a Artifact, id Identity) string {
 	content := Component{Name: c.Name, Programs: c.Programs, Assets: c.Assets, Recipe: c.Recipe, Packages: c.Packages}
 	var env []string
@@ -221,8 +216,8 @@ func (s *workshop) key(c Component, a Artifact, id Identity) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// hit looks for an entry of any of the offers, the first first. A damaged one is
-// made again.
+// findCached returns the cache entry of the first candidate that has one. A damaged entry counts as
+// missing.
 func (s *workshop) hit(offers []offer) (Artifact, bool) {
 	for _, o := range offers {
 		got, err := load(s.cache.entryDir(o.made.Component, o.made.Version, o.made.Key))
@@ -233,7 +228,7 @@ func (s *workshop) hit(offers []offer) (Artifact, bool) {
 	return Artifact{}, false
 }
 
-// obtain returns an entry of one of the offers, making it if need be.
+// obtain returns a cached artifact, or tries each candidate in order.
 func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 	c, offers, m := o.component, o.offers, o.meter
 	if got, ok := s.hit(offers); ok {
@@ -245,7 +240,7 @@ func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 		return Artifact{}, err
 	}
 	defer l.Release()
-	if got, ok := s.hit(offers); ok { // made while this builder waited
+	if got, ok := s.hit(offers); ok { // another builder finished it meanwhile
 		m.phase(PhaseReady)
 		return got, nil
 	}
@@ -265,10 +260,10 @@ func (s *workshop) obtain(ctx context.Context, o order) (Artifact, error) {
 		refused = append(refused, o.made.Origin.Kind+": "+oneLine(err.Error()))
 		m.say(PhasePassed, refused[len(refused)-1])
 	}
-	panic("a component without a source") // sources gives at least one
+	panic("a component without a source") // sources returns at least one
 }
 
-// after adds to the last source's error what the others said.
+// withEarlierErrors appends the failures of earlier sources to err.
 func after(refused []string, err error) error {
 	if len(refused) == 0 {
 		return err
@@ -276,7 +271,7 @@ func after(refused []string, err error) error {
 	return fmt.Errorf("%w (before that, %s)", err, strings.Join(refused, "; "))
 }
 
-// make lets a source make an entry, which is in the cache as a whole or not at all.
+// make builds a candidate and adds it to the cache atomically.
 func (s *workshop) make(ctx context.Context, c Component, o offer) (Artifact, error) {
 	a, began := o.made, s.now()
 	entry := s.cache.entryDir(a.Component, a.Version, a.Key)
@@ -298,8 +293,8 @@ func (s *workshop) make(ctx context.Context, c Component, o offer) (Artifact, er
 	return load(entry)
 }
 
-// Clean removes what killed builders left in the cache and is older than the
-// given age, and returns the removed paths. Builders at work are left alone.
+// Clean removes temporary directories that killed builders left more than olderThan ago, and
+// returns their paths. It does not affect running builds.
 func (b *Builder) Clean(_ context.Context, olderThan time.Duration) ([]string, error) {
 	dir, now := b.Cache, time.Now
 	if b.Now != nil {

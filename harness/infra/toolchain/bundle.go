@@ -17,10 +17,10 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// A bundle is a tar of cache entries, compressed with zstd, under their paths in the
-// cache: what a machine without Go, a registry or a network needs of another's.
+// A bundle is a zstd-compressed tar archive of cache entries. It provides components to machines
+// that have no Go, registry or network.
 
-// ErrBundle: a file is no bundle, or not a whole one.
+// ErrBundle means that a file is not a valid, complete bundle.
 var ErrBundle = errors.New("no whole bundle of components")
 
 // Export writes components as a bundle.
@@ -38,7 +38,7 @@ func Export(w io.Writer, artifacts []Artifact) error {
 	return errors.Join(t.Close(), z.Close())
 }
 
-// files yields those of a component, each with its name below a cache.
+// files calls yield for each file of the artifact, with its path relative to the cache.
 func (a Artifact) files(yield func(name, file string, info fs.FileInfo) error) error {
 	root := path.Join("bin", a.Component, filepath.Base(a.Dir))
 	return filepath.WalkDir(a.Dir, func(file string, d fs.DirEntry, err error) error {
@@ -73,8 +73,8 @@ func exportEntry(t *tar.Writer, a Artifact) error {
 	})
 }
 
-// Import adds a bundle's components to the cache and returns them. A bundle that is cut,
-// or that holds anything else, adds nothing.
+// Import adds a bundle's components to the cache and returns them. It adds nothing if the bundle is
+// truncated or contains unexpected files.
 func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -116,7 +116,7 @@ func unpackBundle(ctx context.Context, r io.Reader, dir, work string) error {
 	})
 }
 
-// adopt checks all entries below dir, then moves them into the cache.
+// installEntries verifies all entries under dir, then moves them into the cache.
 func (s *workshop) adopt(ctx context.Context, dir string) ([]Artifact, error) {
 	dirs, err := filepath.Glob(filepath.Join(dir, "bin", "*", "*"))
 	if err != nil {

@@ -16,27 +16,27 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// cache is the directory of everything built:
+// cache is the directory that holds all build results:
 //
 //	bin/<component>/<version>-<short key>/   manifest.json, bin/, assets/
 //	images/<component>/<tag>/                image.json, image.tar of a component's programs
-//	pins/<component>@<version>-<programs>/   go.mod, go.sum of versions not pinned in the source
-//	locks/<component>@<version>.lock         held while one of the above is made
-//	tmp/<component>@<version>/<random>/      what is being made; garbage unless its lock is held
+//	pins/<component>@<version>-<programs>/   go.mod, go.sum of versions without a committed pin
+//	locks/<component>@<version>.lock         held while one of the above is built
+//	tmp/<component>@<version>/<random>/      build in progress; garbage unless its lock is held
 //
-// Entries come into being by one rename, so there is no half entry.
+// Entries are created by an atomic rename, so they are never partial.
 type cache struct{ dir string }
 
 // Artifact is a built component in the cache.
 type Artifact struct {
 	Component string    `json:"component"`
 	Version   string    `json:"version"`
-	Key       string    `json:"key"` // SHA-256 in hex of everything that decides the content
+	Key       string    `json:"key"` // hex SHA-256 of all build inputs
 	Origin    Origin    `json:"origin"`
 	Binaries  []Binary  `json:"binaries"`
 	Images    []Image   `json:"images,omitempty"`
 	Assets    string    `json:"assets,omitempty"` // directory of the component's manifests, or empty
-	Go        string    `json:"go"`               // that compiled it, e.g. go1.26.8; empty if nobody did
+	Go        string    `json:"go"`               // e.g. go1.26.8; empty if not compiled locally
 	Platform  string    `json:"platform"`         // e.g. linux/amd64
 	Built     time.Time `json:"built"`            // UTC
 	Took      float64   `json:"tookSeconds"`      // wall time of the build, s
@@ -44,7 +44,7 @@ type Artifact struct {
 	Dir       string    `json:"-"`                // the entry's directory
 }
 
-// Binary is one program of an artifact.
+// Binary is one executable of an artifact.
 type Binary struct {
 	Name   string `json:"name"`
 	Path   string `json:"path"` // absolute; relative to the entry in the manifest
@@ -54,14 +54,14 @@ type Binary struct {
 
 // Image is one container image of an artifact, as an archive for docker load.
 type Image struct {
-	Ref    string `json:"ref"`    // name and tag; the tag holds what decides the content
+	Ref    string `json:"ref"`    // name and tag; the tag includes a content hash
 	Path   string `json:"path"`   // absolute; relative to the entry in the manifest
-	Digest string `json:"digest"` // of its manifest
-	ID     string `json:"id"`     // of its configuration: what engines call the image's id
+	Digest string `json:"digest"` // digest of the image manifest
+	ID     string `json:"id"`     // digest of the image configuration, known as the image ID
 	Size   int64  `json:"size"`   // of the archive, bytes
 }
 
-// Path returns the path of a program, or an error that names the programs.
+// Path returns the path of the named binary, or an error that lists the available ones.
 func (a Artifact) Path(program string) (string, error) {
 	names := make([]string, len(a.Binaries))
 	for i, b := range a.Binaries {
@@ -73,8 +73,7 @@ func (a Artifact) Path(program string) (string, error) {
 	return "", fmt.Errorf("%s %s has no program %q (it has %s)", a.Component, a.Version, program, strings.Join(names, ", "))
 }
 
-// Verify reads all binaries and compares their digests; a difference is
-// ErrDamaged.
+// Verify checks the SHA-256 of every binary and returns ErrDamaged on a mismatch.
 func (a Artifact) Verify(ctx context.Context) error {
 	for _, b := range a.Binaries {
 		if err := ctx.Err(); err != nil {
@@ -93,7 +92,7 @@ func (a Artifact) Verify(ctx context.Context) error {
 
 const manifest = "manifest.json"
 
-// imageList is where a source says what images it made, for seal.
+// imageList is the file in which a source lists its images for writeManifest.
 const imageList = "images.json"
 
 func fileName(version string) string { return strings.ReplaceAll(version, ":", "-") }
@@ -110,23 +109,23 @@ func (c cache) pinDir(component, version, programs string) string {
 
 func (c cache) lockPath(target string) string { return filepath.Join(c.dir, "locks", target+".lock") }
 
-// lock takes the lock of a target, reporting if it has to wait, and removes
-// what a killed holder left.
+// lock acquires the lock for a component version and reports progress if it must wait. It also
+// removes temporary files left by a killed holder.
 func (c cache) lock(ctx context.Context, component, version string, m *meter) (*filelock.Lock, error) {
 	target := targetName(component, version)
 	l, err := filelock.Acquire(ctx, c.lockPath(target), func() { m.phase(PhaseWait) })
 	if err != nil {
 		return nil, onDisk(c.dir, err)
 	}
-	// If this fails, orphaned compilers may still be writing there. The next
-	// temporary directory has another name, so they are in nobody's way.
+	// Removal can fail while orphaned compilers still write there. That is harmless, because the
+	// next temporary directory has another name.
 	_ = os.RemoveAll(filepath.Join(c.dir, "tmp", target))
 	return l, nil
 }
 
-// inTemp calls do with two new directories in the cache's file system, one
-// to be renamed and one for scratch, and removes what is left of both. The
-// target's lock must be held.
+// inTemp calls do with two temporary directories on the cache's file system: dir to be renamed into
+// the cache, and work for scratch files. It removes both afterwards. The caller must hold the lock
+// for the component version.
 func (c cache) inTemp(component, version string, do func(dir, work string) error) error {
 	parent := filepath.Join(c.dir, "tmp", targetName(component, version))
 	defer os.RemoveAll(parent)
@@ -146,7 +145,7 @@ func (c cache) inTemp(component, version string, do func(dir, work string) error
 	return onDisk(c.dir, do(dir, work))
 }
 
-// replaceDir renames from to to. What stands there, a damaged entry, goes.
+// replaceDir renames from to to, removing any damaged entry at to.
 func replaceDir(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -189,9 +188,9 @@ func parseManifest(raw []byte) (Artifact, error) {
 	return a, nil
 }
 
-// load reads an entry. It checks that all binaries are there with their sizes,
-// not their digests: that would cost as much as starting them. An entry that
-// fails is an error; one that is not there is fs.ErrNotExist.
+// load reads a cache entry. It checks file sizes but not digests, because hashing takes as long as
+// starting the binaries. It returns ErrDamaged for an invalid entry and fs.ErrNotExist for a
+// missing one.
 func load(dir string) (Artifact, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, manifest))
 	if err != nil {
@@ -226,7 +225,7 @@ func load(dir string) (Artifact, error) {
 	return a, nil
 }
 
-// seal measures what a source made in dir and writes the manifest.
+// writeManifest records the sizes and digests of the files in dir.
 func seal(dir string, a Artifact, programs []Program) error {
 	for _, p := range programs {
 		rel := filepath.Join("bin", p.Name)
@@ -268,7 +267,7 @@ func seal(dir string, a Artifact, programs []Program) error {
 	return os.WriteFile(filepath.Join(dir, manifest), append(raw, '\n'), 0o644)
 }
 
-// entries loads all whole entries of a component, by directory name.
+// entries returns a component's valid cache entries, sorted by directory name.
 func (c cache) entries(component string) ([]Artifact, error) {
 	parent := filepath.Join(c.dir, "bin", component)
 	dirs, err := os.ReadDir(parent)
@@ -284,9 +283,8 @@ func (c cache) entries(component string) ([]Artifact, error) {
 	return out, nil
 }
 
-// sweep removes the temporary directories of dead builders that were begun
-// before the given time, and returns their paths. Living builders hold their
-// target's lock, and are left alone.
+// sweep removes temporary directories older than before and returns their paths. It skips those
+// whose lock is held by a running builder.
 func (c cache) sweep(before time.Time) (removed []string, err error) {
 	parent := filepath.Join(c.dir, "tmp")
 	targets, err := os.ReadDir(parent)

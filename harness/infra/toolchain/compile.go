@@ -11,27 +11,26 @@ import (
 	"strings"
 )
 
-// compilation is a go build of a component's programs, the same for modules
-// and directories.
+// compilation holds the state of one build of a component. All sources embed it.
 type compilation struct {
 	component Component
 	version   string
 	shop      *workshop
 	meter     *meter
 
-	gocmd *goCommand // set by begin
+	gocmd *goCommand // set by findGo
 	by    string     // set by compile
 }
 
 func (c *compilation) compiler() string { return c.by }
 
-// begin finds the go command: only what compiles wants one.
+// findGo locates the go command. Only sources that need Go call it.
 func (c *compilation) begin(ctx context.Context) (err error) {
 	c.gocmd, err = c.shop.golang(ctx)
 	return err
 }
 
-// Kinds of origin whose programs we compile.
+// isCompiled reports whether a kind of source is compiled locally.
 func compiled(kind string) bool {
 	return kind == FromModule || kind == FromDirectory || kind == FromReckon
 }
@@ -39,7 +38,7 @@ func compiled(kind string) bool {
 //go:embed gcflags
 var gcflags string
 
-// buildFlags make the binary independent of where and when it is built, and quick to build.
+// buildFlags returns the go build flags that make builds reproducible and fast.
 func buildFlags() []string {
 	out := []string{"-mod=readonly", "-trimpath", "-buildvcs=false"}
 	for line := range strings.Lines(gcflags) {
@@ -50,12 +49,11 @@ func buildFlags() []string {
 	return out
 }
 
-// compile builds packages (import paths, or ./ paths below dir) in the module
-// at dir, with the flags that all builds have and the given ones. Only go
-// build's own messages decide the error's kind.
+// compile builds packages (import paths or ./ paths) in the module at dir, adding flags to the
+// common build flags. Errors are classified by the go command's output.
 func (c *compilation) compile(ctx context.Context, dir string, packages, flags []string, out, work string) error {
 	flags = append(buildFlags(), flags...)
-	env := []string{"GOTMPDIR=" + work} // what a killed build leaves goes with our scratch
+	env := []string{"GOTMPDIR=" + work} // so that a killed build leaves files only in work
 	if c.component.CGO {
 		env = append(env, "CGO_ENABLED=1")
 	}
@@ -72,7 +70,7 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 	}
 	target := bin + string(filepath.Separator)
 	if p := c.component.Programs; len(p) == 1 {
-		target = filepath.Join(bin, p[0].Name) // the go command may name it otherwise
+		target = filepath.Join(bin, p[0].Name) // the go command might choose another name
 	}
 	args := append(append([]string{"build", "-v", "-o", target}, flags...), packages...)
 	_, err := c.gocmd.run(ctx, goRun{dir: dir, env: env, args: args, line: func(line string) bool {
@@ -81,11 +79,11 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 	return c.explain(err)
 }
 
-// download is what the go command says of a module that it fetched.
+// download is the output of `go mod download -json`.
 type download struct{ Dir, GoMod, Zip, Sum, Error string }
 
-// fetch lets the go command fetch a module and check it. With -json a refusal by the
-// registry is part of the output: it is Error, and no error.
+// fetch downloads and verifies a module with the go command. A registry error is returned in
+// m.Error, not as err.
 func (c *compilation) fetch(ctx context.Context, dir, module string) (m download, err error) {
 	err = c.shop.retry(ctx, c.meter, func() error {
 		m = download{}
@@ -111,10 +109,8 @@ func (c *compilation) runOnline(ctx context.Context, r goRun) (out []byte, err e
 	return out, err
 }
 
-// list finds the packages that are to be compiled. The go command's Stale
-// looks into the compile cache: it is false for what go build would take from
-// there. A main package whose only lack is the linked program counts as
-// compiled.
+// list finds the packages that need compiling, for progress reports. The go command's Stale is
+// false for packages in the build cache. A main package that only needs linking counts as compiled.
 func (c *compilation) list(ctx context.Context, dir string, packages, flags, env []string) error {
 	args := append([]string{"list", "-deps", "-f", "{{.ImportPath}}\t{{.Stale}}\t{{.StaleReason}}"}, flags...)
 	out, err := c.runOnline(ctx, goRun{dir: dir, env: env, args: append(args, packages...)})
@@ -125,7 +121,7 @@ func (c *compilation) list(ctx context.Context, dir string, packages, flags, env
 	return nil
 }
 
-// parseStale reads list's lines: import path, staleness, reason.
+// parseStale parses list's output lines: import path, Stale and StaleReason.
 func parseStale(out string) map[string]bool {
 	stale := map[string]bool{}
 	for line := range strings.Lines(out) {
@@ -137,11 +133,11 @@ func parseStale(out string) map[string]bool {
 	return stale
 }
 
-// explain gives a failed go command its kind.
+// explain converts a failed go command to one of this package's error types.
 func (c *compilation) explain(err error) error {
 	failed, ok := err.(*goError)
 	if !ok {
-		return err // nil, cancelled, or a file of ours
+		return err // nil, a cancellation or a file error
 	}
 	name := c.component.Name + " " + c.version
 	switch kind := classify(failed.tail); kind {

@@ -10,31 +10,28 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Request asks for one component.
+// Request specifies a component to build.
 type Request struct {
 	Component string // name in the catalogue
 
-	// Version is a module version (v1.8.2, or a pseudo-version); empty means
-	// the component's default. With Dir it names the release that the
-	// directory is based on, which the binary then reports; empty means
-	// unknown, reported as v0.0.0.
+	// Version is a module version, such as v1.8.2 or a pseudo-version. Empty means the component's
+	// default. With Dir, it is the base release that the binary reports, and empty means v0.0.0.
 	Version string
 
 	// Dir, if set, is a directory with the component's own sources and
 	// go.mod. It is read, never written.
 	Dir string
 
-	// Unedited leaves out our edits: what runs in a pod listens on all of the
-	// pod's addresses, as its upstream wants.
+	// SkipEdits builds the component without Component.Edits. Use it for pods, which must listen on
+	// all addresses as upstream does.
 	Unedited bool
 
 	// ipv4Only excludes programs that listen on the IPv6 loopback address.
 	ipv4Only bool
 }
 
-// ParseRequest reads NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY. What
-// stands after the sign is a directory if it looks like a path: it holds a
-// separator or begins with a dot.
+// ParseRequest parses NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY. The value is a directory
+// if it contains a path separator or starts with a dot.
 func ParseRequest(s string) (Request, error) {
 	i := strings.IndexAny(s, "@=")
 	if i < 0 {
@@ -58,8 +55,7 @@ func ParseRequest(s string) (Request, error) {
 	return r, nil
 }
 
-// find looks a component up by name. An unknown name is ErrUnknownComponent
-// and names the nearest.
+// find returns the named component, or ErrUnknownComponent with the closest match.
 func find(components []Component, name string) (Component, error) {
 	names := make([]string, len(components))
 	for i, c := range components {
@@ -72,8 +68,8 @@ func find(components []Component, name string) (Component, error) {
 		ErrUnknownComponent, name, suggest.Hint(name, names), strings.Join(names, ", "))
 }
 
-// checkVersion refuses what is not a full version before anything is asked of
-// the network, and before the version becomes part of a path.
+// checkVersion requires a full semantic version. It runs before the version is used in a network
+// request or a path.
 func checkVersion(c Component, version string) error {
 	if semver.IsValid(version) && semver.Canonical(version)+semver.Build(version) == version {
 		return nil
@@ -85,7 +81,7 @@ func checkVersion(c Component, version string) error {
 	return fmt.Errorf("%w: %s %q is not a version: %s", ErrVersionUnavailable, c.Name, version, hint)
 }
 
-// packages are the import paths of the programs below a module path.
+// packages returns the import paths of the component's main packages.
 func (c Component) packages() []string {
 	if c.Recipe == RecipeOwn && c.Sources == nil {
 		return []string{"reckon.build/" + c.Name}
@@ -100,8 +96,8 @@ func (c Component) packages() []string {
 	return out
 }
 
-// ldflags is the value of go build's -ldflags. Symbol tables are stripped:
-// the binaries are run, not debugged, and are a third smaller.
+// ldflags returns the value for go build's -ldflags. It strips symbol tables, which makes the
+// binaries a third smaller.
 func (c Component) ldflags(version, sum string) string {
 	major, rest, _ := strings.Cut(strings.TrimPrefix(version, "v"), ".")
 	minor, _, _ := strings.Cut(rest, ".")

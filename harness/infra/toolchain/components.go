@@ -7,14 +7,13 @@ import (
 	"reckon.dev/reckon/harness"
 )
 
-// Component is one program, or one family of programs built together, that a
-// drill may need. It is data: everything that is particular to a component
-// stands here and nowhere else in the package.
+// Component describes how to obtain one program, or several that are built together. All
+// component-specific data belongs here.
 type Component struct {
 	Name    string // as users write it: argo-rollouts
 	Module  string // Go module path that holds the main packages
-	Default string // version built when none is asked for; its pin is committed
-	Pin     string // folder below pins/ that holds the pin of Default
+	Default string // version used when none is requested
+	Pin     string // directory under pins/ with the go.mod and go.sum for Default
 
 	// Programs are built by one go build, so that shared packages are
 	// loaded and compiled once.
@@ -26,55 +25,53 @@ type Component struct {
 	// components and versions.
 	LDFlags []string
 
-	// Assets are glob patterns, relative to the module's root, of files
-	// kept beside the binaries, so that later runs need no module cache.
+	// Assets are glob patterns, relative to the module root, for files to store with the binaries,
+	// so that later runs need no module cache.
 	Assets []string
 
-	// Edits are changes to the sources that reckon cannot do without where
-	// the programs run as processes of this machine.
+	// Edits are source patches that are required to run the programs as local processes.
 	Edits []Edit
 
-	// Release says where the component's makers publish its programs. Nil: they
-	// do not, or not for machines such as nodes.
+	// Release locates the upstream binaries. It is nil if upstream publishes no suitable ones.
 	Release *Release `json:"-"`
 
-	// Conda are conda-forge's packages, with the programs that each brings.
+	// Conda maps conda-forge packages to the programs that they provide.
 	Conda map[string][]string `json:"-"`
 
-	// Recipe says how the component is made. Empty: compiled from its module.
+	// Recipe selects a special build method. Empty means the published release or module.
 	Recipe Recipe `json:",omitempty"`
 
-	// Sources are those of a program of ours that other packages of reckon share.
-	// They are written out as a module of the path Module. Nil: what own/<Name> has.
+	// Sources holds the code of a Reckon program that shares packages with Reckon itself. It is
+	// built as the module Module. Nil means the directory own/<Name>.
 	Sources fs.FS `json:"-"`
 
-	// Packages of Debian, for a root file system.
+	// Packages lists the Debian packages of a root file system.
 	Packages []string `json:",omitempty"`
 
-	// Takes is roughly the processor time of compiling it where Go's cache has only
-	// what reckon itself is made of.
+	// CompileTime is the approximate CPU time to compile the component when Go's build cache holds
+	// only Reckon's own dependencies.
 	Takes time.Duration `json:"-"`
 
 	// Tags are build tags.
 	Tags []string `json:",omitempty"`
 
-	// CGO: the programs hold C code, so they need a C compiler. They are
-	// linked statically, since they run on another root file system.
+	// CGO is true if the programs need a C compiler. They are linked statically, because they run
+	// on another root file system.
 	CGO bool `json:",omitempty"`
 
-	Oldest  string            // older releases do not build with today's Go
+	Oldest  string            // oldest release that builds with current Go
 	Known   []string          // releases that are known to be available
-	NeedsGo map[string]string // releases that want a newer Go than most have
+	NeedsGo map[string]string // minimum Go version of releases that need an unusually new one
 }
 
-// Recipe is a way of making a component.
+// Recipe is a special method of building a component.
 type Recipe string
 
-// The recipes beside compiling a module.
+// Recipes for components that do not come from a published release or module.
 const (
-	RecipeOwn    Recipe = "own"         // compiled from sources that this program carries
+	RecipeOwn    Recipe = "own"         // compiled from sources embedded in Reckon
 	RecipeDebian Recipe = "debian-root" // a root file system of Debian packages
-	RecipeNode   Recipe = "kind-node"   // an image, put together from other components
+	RecipeNode   Recipe = "kind-node"   // a kind node image assembled from other components
 )
 
 // Program is one binary of a component.
@@ -83,13 +80,12 @@ type Program struct {
 	Package string // main package, relative to the module's root; "." is the root
 }
 
-// Catalogue is every component that can be built. Each call returns a fresh
-// copy.
+// Catalogue returns a new list of all components that can be built.
 func Catalogue() []Component {
 	return append([]Component{kubernetes(), kubeControllerManager(), etcd(), kwok(), kwokctl(), argoRollouts(), istiod(), traffic()}, nodeComponents()...)
 }
 
-// ByName is a component of the catalogue. One that there is not has no versions.
+// ByName returns the named component from the catalogue, or the zero Component.
 func ByName(name string) Component {
 	c, _ := find(Catalogue(), name)
 	return c
@@ -117,8 +113,8 @@ func kubernetes() Component {
 	}
 }
 
-// kubeControllerManager is apart from kubernetes for clusters whose controller
-// manager is of another version: only that program is compiled.
+// kubeControllerManager is a separate component, so that a cluster can run another controller
+// manager version without compiling the whole control plane.
 func kubeControllerManager() Component {
 	c := kubernetes()
 	c.Name = "kube-controller-manager"
@@ -154,7 +150,7 @@ func kwok() Component {
 	}
 }
 
-// kwokctl is apart from kwok because only a benchmark wants it.
+// kwokctl is separate from kwok because only a benchmark needs it.
 func kwokctl() Component {
 	c := kwok()
 	c.Name, c.Programs, c.Assets = "kwokctl", []Program{{Name: "kwokctl", Package: "cmd/kwokctl"}}, nil
@@ -166,19 +162,18 @@ func argoRollouts() Component {
 	return Component{
 		Name: "argo-rollouts", Module: "github.com/argoproj/argo-rollouts", Default: "v1.8.2", Pin: "argo-rollouts",
 		Programs: []Program{{Name: "rollouts-controller", Package: "cmd/rollouts-controller"}},
-		// The controller prints its tag only if commit and a clean tree
-		// are stated too. The module's checksum is the honest stand-in for
-		// the commit: it identifies the sources.
+		// The controller prints its tag only if a commit and a clean tree state are also set. The
+		// module checksum replaces the commit, because it also identifies the sources.
 		LDFlags: []string{v + "gitTag={version}", v + "gitCommit={sum}", v + "gitTreeState=clean"},
 		Assets:  []string{"manifests/crds/*-crd.yaml", "manifests/namespace-install.yaml", "test/e2e/crds/istio.yaml"},
-		// A constant, and no flag for it: controller/controller.go:101 (v1.8.2).
+		// The listen address is a constant without a flag: controller/controller.go:101 (v1.8.2).
 		Edits: []Edit{{
 			File: "controller/controller.go", Old: `"0.0.0.0:%d"`, New: `"127.0.0.1:%d"`,
 			Why: "makes health and metrics listen on loopback only",
 		}},
 		Release: &Release{
 			Image: "quay.io/argoproj/argo-rollouts:{version}", In: "bin/{program}",
-			// The same constant, which must keep its length.
+			// Patch the same constant in the binary, keeping its length.
 			Edits: []Edit{{
 				File: "rollouts-controller", Old: `0.0.0.0:%d`, New: `[00::1]:%d`,
 				Why: "makes health and metrics listen on loopback only",
@@ -191,14 +186,14 @@ func argoRollouts() Component {
 	}
 }
 
-// istiod's releases are tagged outside of what Go calls versions, so its module
-// is only served by commit: these are of what became 1.31.
+// istiod uses pseudo-versions, because Istio's tags are not valid Go module versions. These commits
+// led to Istio 1.31.
 func istiod() Component {
 	const v = "istio.io/istio/pkg/version."
 	return Component{
 		Name: "istiod", Module: "istio.io/istio", Default: "v0.0.0-20260827124520-eed52ebb66ad", Pin: "istiod",
 		Programs: []Program{{Name: "pilot-discovery", Package: "pilot/cmd/pilot-discovery"}},
-		// What upstream builds with: STANDARD_TAGS, Makefile.core.mk:237.
+		// Upstream's build tags: STANDARD_TAGS, Makefile.core.mk:237.
 		Tags: []string{"vtprotobuf", "disable_pgv"},
 		Release: &Release{
 			Image: "istio/pilot:{number}", In: "usr/local/bin/{program}", Query: "{number}",
@@ -218,9 +213,8 @@ func istiod() Component {
 // charts is where Istio's module keeps its Helm charts.
 const charts = "manifests/charts"
 
-// traffic is the workload and the client of drills with traffic. Its module is
-// the part of reckon below harness, of which it has the packages it imports. The
-// versions of other modules are reckon's own.
+// traffic is the server and client for drills with real traffic. It is built from the packages
+// under harness that it imports, with Reckon's own dependency versions.
 func traffic() Component {
 	return Component{
 		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: RecipeOwn,

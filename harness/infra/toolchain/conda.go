@@ -15,23 +15,23 @@ import (
 	"time"
 )
 
-// ErrNoConda: no client of conda-forge on this machine.
+// ErrNoConda means that no conda client is installed.
 var ErrNoConda = errors.New("no micromamba, mamba or conda in PATH")
 
-// condaClients can install a package into a directory of its own.
+// condaClients lists the supported clients in order of preference.
 var condaClients = []string{"micromamba", "mamba", "conda"}
 
-// condaSource takes programs out of conda-forge's packages. The user's client
-// downloads them and checks their digests, by way of whatever mirror it is set to.
+// condaSource takes binaries from conda-forge packages. The user's conda client downloads and
+// verifies them, using its own mirror settings.
 type condaSource struct{ compilation }
 
-// Identify names the version: a package's later builds hold the same release.
+// Identify uses only the version, because rebuilds of a package contain the same release.
 func (s *condaSource) Identify() (Identity, error) {
 	return Identity{Version: s.version, Kind: FromConda}, nil
 }
 
-// Make installs the packages into a scratch directory, without what they depend on:
-// of that the programs need the C library's loader at most.
+// Make installs the packages into a scratch directory without their dependencies. The programs need
+// only the C library's loader.
 func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	client, err := findConda(s.shop.env)
 	if err != nil {
@@ -101,7 +101,7 @@ func (s *condaSource) install(ctx context.Context, client, prefix string, packag
 	return nil
 }
 
-// condaReason is the part of a client's output that says what is wrong.
+// condaReason extracts the cause of a failure from a conda client's output.
 func condaReason(output string) string {
 	for line := range strings.Lines(output) {
 		if strings.Contains(line, "does not exist") || strings.Contains(line, "PackagesNotFound") {
@@ -111,7 +111,7 @@ func condaReason(output string) string {
 	return oneLine(output)
 }
 
-// condaPackage names a package as it was installed, with the digest of its archive.
+// condaPackage returns the file name and digest of an installed package's archive.
 func condaPackage(prefix, name string) (string, error) {
 	found, err := filepath.Glob(filepath.Join(prefix, "conda-meta", name+"-*.json"))
 	if err != nil || len(found) != 1 {

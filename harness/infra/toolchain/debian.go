@@ -18,23 +18,21 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// ErrNoDebian: a Debian root file system cannot be made on this machine.
+// ErrNoDebian means that this machine cannot build a Debian root file system.
 var ErrNoDebian = errors.New("no Debian root file system can be made here")
 
-// debianSuite is the release that nodes are made of.
+// debianSuite is the Debian release used for node images.
 const debianSuite = "bookworm"
 
-// debianFormat changes when what is kept of the root file system does.
+// debianFormat must be incremented when the selection of files changes.
 const debianFormat = 2
 
-// debianSource makes the root file system of nodes from Debian packages, and
-// the part of it that kube-proxy needs as a file system of its own. Which
-// version of each package the archive served that day is not part of the key:
-// the packages are listed in the entry, and its content decides the key of what
-// is made of it.
+// debianSource builds the nodes' root file system from Debian packages, and a smaller one for
+// kube-proxy. Package versions are not part of the cache key. They are listed in the entry, whose
+// content determines the tag of images built from it.
 type debianSource struct{ compilation }
 
-// Identify names suite and packages.
+// Identify uses the suite and the package names.
 func (s *debianSource) Identify() (Identity, error) {
 	return Identity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
 }
@@ -43,7 +41,7 @@ func (s *debianSource) inputs() []string {
 	return append([]string{debianSuite, fmt.Sprint(debianFormat)}, s.component.Packages...)
 }
 
-// Make installs the packages in a scratch directory and keeps it as layers.
+// Make installs the packages in a scratch directory and stores the result as image layers.
 func (s *debianSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	sum := sha256.Sum256([]byte(strings.Join(s.inputs(), " ")))
 	origin := Origin{Kind: FromDebian, Module: debianSuite, Hash: hex.EncodeToString(sum[:])}
@@ -59,7 +57,7 @@ func (s *debianSource) Make(ctx context.Context, dir, work string) (Origin, erro
 	return origin, s.layers(ctx, root, dir)
 }
 
-// layers keeps the file system, and the part of it that kube-proxy needs.
+// layers writes the root file system layer and the smaller layer for kube-proxy.
 func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 	assets := filepath.Join(dir, "assets")
 	if err := os.MkdirAll(assets, 0o755); err != nil {
@@ -83,23 +81,22 @@ func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 	return s.listPackages(ctx, root, filepath.Join(assets, "packages.txt"))
 }
 
-// Layers in the entry.
+// File names of the layers in the cache entry.
 const (
 	rootLayer     = "root.tar"
 	firewallLayer = "firewall.tar"
 )
 
-// firewallPrograms are those that kube-proxy calls, and what they call.
+// firewallPrograms are the programs that kube-proxy runs, directly or indirectly.
 var firewallPrograms = []string{
 	"usr/sbin/iptables", "usr/sbin/iptables-save", "usr/sbin/iptables-restore",
 	"usr/sbin/ip6tables", "usr/sbin/ip6tables-save", "usr/sbin/ip6tables-restore",
 	"usr/sbin/nft", "usr/sbin/conntrack", "usr/bin/kmod", "usr/sbin/modprobe",
 }
 
-// unwanted is what a node does without: package archives, documentation, and
-// what tells of the machine that made it. The services are those that kind's own
-// base image removes (images/base/Dockerfile, v0.33.0), since they are of no use
-// in a container or reach out of it.
+// isExcludedFromNode reports whether a file is left out of the node image: package caches,
+// documentation, build host details, and the services that kind's base image removes
+// (images/base/Dockerfile, v0.33.0) because they are useless in a container or affect the host.
 func unwanted(name string) bool {
 	for _, pattern := range []string{
 		"dev/*", "proc/*", "sys/*", "run/*", "tmp/*", "debootstrap", "etc/hostname", "etc/resolv.conf", "etc/machine-id",
@@ -116,7 +113,8 @@ func unwanted(name string) bool {
 	return false
 }
 
-// debootstrap needs root, for the owners and devices of what it unpacks.
+// debootstrap installs the packages into root. It must run as the root user to set owners and
+// create devices.
 func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	tool, err := exec.LookPath("debootstrap")
 	if err != nil {
@@ -127,7 +125,7 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	}
 	args := []string{"--variant=minbase", "--include=" + strings.Join(s.component.Packages, ","), debianSuite, root}
 	if mirror := debianMirror(ctx); mirror != "" {
-		args = append(args, mirror) // without one: debootstrap's own choice
+		args = append(args, mirror) // otherwise debootstrap uses its default
 	}
 	s.meter.phase(PhaseDownload)
 	lines := &lineWriter{take: func(line string) bool {
@@ -142,8 +140,8 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	}}
 	cmd := exec.CommandContext(ctx, tool, args...)
 	cmd.Stdout, cmd.Stderr = lines, lines
-	// In a mount namespace of its own, so that what it mounts below root goes with
-	// it, however it ends: removing the directory would reach through a mount.
+	// Use a private mount namespace, so that debootstrap's mounts vanish however it exits.
+	// Otherwise removing the directory could delete files through a mount.
 	cmd.SysProcAttr = childAttributes(true)
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
@@ -157,8 +155,7 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	return nil
 }
 
-// debianMirror is the archive that this machine's own apt uses, if it is a
-// Debian of that suite; "" otherwise.
+// debianMirror returns the mirror that this machine's apt uses for debianSuite, or "".
 func debianMirror(ctx context.Context) string {
 	out, err := exec.CommandContext(ctx, "apt-get", "indextargets", "--format", "$(REPO_URI)",
 		"Created-By: Packages", "Origin: Debian", "Codename: "+debianSuite, "Component: main").Output()
@@ -169,7 +166,7 @@ func debianMirror(ctx context.Context) string {
 	return first
 }
 
-// listPackages notes what was installed, for people and for reports.
+// listPackages writes the names and versions of the installed packages to file.
 func (s *debianSource) listPackages(ctx context.Context, root, file string) error {
 	out, err := exec.CommandContext(ctx, "dpkg-query", "--admindir="+filepath.Join(root, "var/lib/dpkg"),
 		"--show", "--showformat", "${Package} ${Version}\n").Output()

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// directorySource builds a component from a directory with its sources: a
-// patched controller. The directory's own go.mod decides, and is not changed.
+// directorySource builds a component from a local source directory, such as a patched controller.
+// It uses the directory's go.mod without changing it.
 type directorySource struct {
 	compilation
 	dir  string // absolute
@@ -25,7 +25,7 @@ type directorySource struct {
 	hash string // set by Identify
 }
 
-// directory is the source of a request with a directory.
+// directory returns the source for a request that sets Dir.
 func (s *workshop) directory(job compilation, req Request) ([]Source, error) {
 	if req.Version != "" {
 		if err := checkVersion(job.component, req.Version); err != nil {
@@ -50,8 +50,7 @@ func (s *directorySource) Identify() (Identity, error) {
 	return Identity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
 }
 
-// ldflags makes the binary report the release it is based on and the content,
-// as semantic versioning's build metadata.
+// ldflags makes the binary report its base release, with the content hash as semver build metadata.
 func (s *directorySource) ldflags() string {
 	base := s.base
 	if base == "" {
@@ -68,8 +67,8 @@ func (s *directorySource) packages() []string {
 	return out
 }
 
-// Make compiles in the directory, and fails if the directory changed
-// meanwhile: the binary would stand under the wrong key.
+// Make compiles the directory. It fails if the directory changes during the build, because the
+// binary would be cached under the wrong key.
 func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	if err := s.begin(ctx); err != nil {
 		return Origin{}, err
@@ -107,8 +106,7 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 		LDFlag: s.ldflags(), Edits: s.component.Edits}, nil
 }
 
-// content hashes what a build of the directory can read: its tree, and the
-// trees by which its go.mod replaces modules.
+// content hashes the directory and any local directories in its go.mod replace directives.
 func (s *directorySource) content() (string, error) {
 	mod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))
 	if err != nil {
@@ -127,7 +125,7 @@ func (s *directorySource) content() (string, error) {
 	}
 	for _, r := range f.Replace {
 		if r.New.Version != "" || filepath.IsLocal(r.New.Path) {
-			continue // a module, or below the directory and hashed with it
+			continue // a module version, or a subdirectory that is already hashed
 		}
 		other := r.New.Path
 		if !filepath.IsAbs(other) {
@@ -141,9 +139,8 @@ func (s *directorySource) content() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// hashTree hashes all files that a go build may read: sources, go.mod and
-// go.sum, and, since //go:embed may name any file, everything else but tests,
-// hidden directories and node_modules.
+// hashTree hashes every file that go build may read. Any file can be embedded, so it skips only
+// tests, hidden directories and node_modules.
 func hashTree(h hash.Hash, root string) error {
 	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -167,9 +164,8 @@ func hashTree(h hash.Hash, root string) error {
 	})
 }
 
-// hashFile adds a name and the content's digest. Links count as what they
-// point to, as they do for the compiler; dangling ones and special files by
-// their name only.
+// hashFile adds a file's name and digest to h. It follows symlinks, as the compiler does. For
+// dangling links and special files it adds only the name.
 func hashFile(h hash.Hash, name, path string) error {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {

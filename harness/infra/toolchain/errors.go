@@ -8,8 +8,7 @@ import (
 	"syscall"
 )
 
-// Kinds of failure, for errors.Is. Their messages are one line, except for a
-// CompileError, which carries the compiler's last words.
+// Build errors, for use with errors.Is. Their messages are one line, unlike a CompileError's.
 var (
 	ErrUnknownComponent   = errors.New("unknown component")
 	ErrVersionUnavailable = errors.New("version cannot be had")
@@ -22,8 +21,8 @@ var (
 	ErrDamaged            = errors.New("cached binary is damaged")
 )
 
-// VersionError says why a version was not built and which ones can be. It
-// matches ErrVersionUnavailable or ErrGoTooOld.
+// VersionError explains why a version cannot be built and lists those that can. It matches
+// ErrVersionUnavailable or ErrGoTooOld.
 type VersionError struct {
 	Kind      error
 	Component string
@@ -42,12 +41,12 @@ func (e *VersionError) Error() string {
 
 func (e *VersionError) Unwrap() error { return e.Kind }
 
-// CompileError is a build that the compiler or linker refused.
+// CompileError reports a compiler or linker failure.
 type CompileError struct {
 	Component string
 	Version   string
 	Output    string // the last lines of the output, at most tailLines
-	Err       error  // how the go command ended
+	Err       error  // the go command's exit error
 }
 
 func (e *CompileError) Error() string {
@@ -56,8 +55,7 @@ func (e *CompileError) Error() string {
 
 func (e *CompileError) Unwrap() error { return e.Err }
 
-// goError is a failed go command: what it was, how it ended and the tail of
-// its standard error.
+// goError is a failed go command, with the end of its standard error.
 type goError struct {
 	verb string // "build", "list", ...
 	tail string
@@ -78,8 +76,8 @@ var (
 	offline = regexp.MustCompile(`(?i)dial tcp|no such host|connection refused|network is unreachable|i/o timeout|TLS handshake timeout|disabled by GOPROXY=off`)
 )
 
-// classify finds the kind of failure in a go command's output, or nil. It
-// reads messages because the go command has no other way of telling.
+// classify returns the error kind that a go command's output indicates, or nil. It matches text
+// because the go command has no structured errors.
 func classify(output string) error {
 	switch {
 	case strings.Contains(output, syscall.ENOSPC.Error()), strings.Contains(output, "disk quota exceeded"):
@@ -94,10 +92,10 @@ func classify(output string) error {
 	return nil
 }
 
-// oneLine joins the lines of a message and drops what repeats blanks.
+// oneLine collapses all whitespace, including newlines, to single spaces.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// onDisk gives a full disk a clear name; other errors pass.
+// explainDiskError wraps ENOSPC and EDQUOT in ErrNoSpace and returns other errors unchanged.
 func onDisk(cache string, err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w for the build cache %s: %w", ErrNoSpace, cache, err)

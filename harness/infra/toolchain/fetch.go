@@ -22,9 +22,8 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
-// fetcher gets files and images of releases. What it gets is held against the
-// digest that this program carries, else against that of the first time, else
-// against the one that is published beside it.
+// fetcher downloads release files and images. It verifies each against the first available digest:
+// one embedded in Reckon, one stored at the first download, or one published upstream.
 type fetcher struct {
 	cache   cache
 	mirrors []Mirror
@@ -45,9 +44,9 @@ func (s *workshop) fetcher(m *meter) *fetcher {
 	}
 }
 
-// file downloads url to an executable file, hands that to use, and returns its SHA-256. Sums is
-// the address of published digests, or empty. A first digest is kept only of what could be used:
-// where none is published, that of an error page would refuse the real file ever after.
+// file downloads url to the executable file to, calls use on it, and returns its SHA-256. sums is
+// the URL of published digests, or empty. A new digest is stored only if use succeeds. Otherwise
+// the digest of an error page would block the real file forever.
 func (f *fetcher) file(ctx context.Context, url, sums, to string, use func(file string) error) (digest string, err error) {
 	known, err := f.known(url)
 	if err != nil {
@@ -107,7 +106,7 @@ const (
 	maxTextSize     = 1 << 20 // a list of checksums, or a module's version info
 )
 
-// expectation is a SHA-256, and who says so. The zero value expects nothing.
+// expectedDigest is a SHA-256 and where it came from. The zero value accepts any digest.
 type expectation struct{ digest, by string }
 
 func (e expectation) check(at, digest string) error {
@@ -117,13 +116,13 @@ func (e expectation) check(at, digest string) error {
 	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksum, at, digest, e.digest, e.by)
 }
 
-// get writes what an address serves.
+// get downloads url to the writer to, and fails if the body exceeds limit bytes.
 func (f *fetcher) get(ctx context.Context, url string, limit int64, to io.Writer) error {
 	url = f.mirrored(url)
 	at := public(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
 	unreached := func(err error) error {
-		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer one repeats the address
+		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer error repeats the URL
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -149,8 +148,8 @@ func (f *fetcher) get(ctx context.Context, url string, limit int64, to io.Writer
 
 var sha256sum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// published reads the digest of a file from an address: the digest alone, or the
-// line of the file's name.
+// publishedDigest downloads the digest of the named file. url holds either a bare digest or
+// sha256sum output.
 func (f *fetcher) published(ctx context.Context, url, name string) (expectation, error) {
 	text, err := f.read(ctx, url)
 	if err != nil {
@@ -169,16 +168,16 @@ func (f *fetcher) published(ctx context.Context, url, name string) (expectation,
 	return expectation{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, at, name)
 }
 
-// released are digests of what shipped drills name, one a line as sha256sum prints
-// them, with the address in place of the file: "make digests" writes them.
+// pinnedDigests lists the digests of the releases that the shipped drills use, in sha256sum format
+// with URLs as file names. "make digests" generates it.
 //
 //go:embed pins/releases.sha256
 var released string
 
-// digests is the file that keeps the digests of what was fetched.
+// digests returns the path of the file that stores the digests of earlier downloads.
 func (c cache) digests() string { return filepath.Join(c.dir, "releases.sha256") }
 
-// known is the digest that an address had before, if any.
+// knownDigest returns the pinned or previously stored digest of url, if any.
 func (f *fetcher) known(url string) (expectation, error) {
 	kept, err := os.ReadFile(f.cache.digests())
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -199,8 +198,8 @@ func (f *fetcher) announce(url, digest string) {
 	f.meter.say(PhaseTrusted, public(url)+"@sha256:"+digest)
 }
 
-// remember keeps the digest of the first time, which later ones must have. A line is
-// one write, so builders side by side do not mix theirs; the first of an address counts.
+// remember stores the digest that later downloads of url must match. Each line is one write, so
+// concurrent builders do not interleave. The first line for a URL wins.
 func (f *fetcher) remember(url, digest string) error {
 	kept, err := os.OpenFile(f.cache.digests(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {

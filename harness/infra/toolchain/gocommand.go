@@ -27,12 +27,11 @@ type goCommand struct {
 	toolchain string
 }
 
-// lazyCollector saves the compiler a tenth of its time, unless the user says otherwise.
+// compilerGOGC reduces compile time by about 10 %. The user's own GOGC overrides it.
 const lazyCollector = "GOGC=400"
 
-// newGoCommand finds the go command and fixes the part of the environment that
-// decides what is built. The user's registry, checksum and proxy settings
-// stay as they are.
+// newGoCommand locates the go command and overrides the variables that affect build output. It
+// keeps the user's registry, checksum and proxy settings.
 func newGoCommand(path string, env []string) (*goCommand, error) {
 	found, err := exec.LookPath(path)
 	if err != nil {
@@ -48,10 +47,9 @@ func newGoCommand(path string, env []string) (*goCommand, error) {
 	)}, nil
 }
 
-// keptFlags replaces the user's GOFLAGS: tags or -race would make another
-// binary under the same key. Only the module cache's permissions stay their
-// choice. The value is never empty, or the go command would read its
-// configuration file instead.
+// keptFlags returns the GOFLAGS to use. It drops all of the user's flags except -modcacherw,
+// because tags or -race would produce a different binary under the same key. The result is never
+// empty, because Go would then read its configuration file.
 func keptFlags(flags string) string {
 	kept := "-mod=readonly"
 	for f := range strings.FieldsSeq(flags) {
@@ -72,9 +70,8 @@ func lookup(env []string, name string) (value string) {
 	return value
 }
 
-// version is the Go version, e.g. go1.26.8. It is read from the file that every
-// Go distribution has, since starting the go command costs more than the rest
-// of a cache hit.
+// version returns the Go version, e.g. go1.26.8. It prefers GOROOT's VERSION file, which is faster
+// than running the go command.
 func (g *goCommand) version(ctx context.Context) (string, error) {
 	root := lookup(g.env, "GOROOT")
 	if real, err := filepath.EvalSymlinks(g.path); root == "" && err == nil {
@@ -93,7 +90,7 @@ func (g *goCommand) version(ctx context.Context) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// outputEnv are the variables that change what the compiler makes.
+// outputEnv returns the variables in env that affect compiler output.
 func outputEnv(env []string) []string {
 	var out []string
 	for _, name := range []string{"GOAMD64", "GOARM64", "GOEXPERIMENT", "GOFIPS140", "GODEBUG"} {
@@ -104,24 +101,23 @@ func outputEnv(env []string) []string {
 	return out
 }
 
-// goRun is one invocation.
+// goRun describes one invocation of the go command.
 type goRun struct {
 	dir  string // working directory
 	args []string
-	env  []string          // on top of the command's
-	line func(string) bool // sees each line of standard error; true takes it out of the error's tail
+	env  []string          // added to goCommand.env
+	line func(string) bool // called for each stderr line; true omits the line from errors
 }
 
-// run returns standard output. A failure is a *goError, a cancelled context
-// its cause.
+// run runs the go command and returns its stdout. It returns a *goError on failure, or the cause if
+// ctx is canceled.
 func (g *goCommand) run(ctx context.Context, r goRun) ([]byte, error) {
 	var stdout bytes.Buffer
 	stderr := &lineWriter{take: r.line}
 	cmd := exec.CommandContext(ctx, g.path, r.args...)
 	cmd.Dir, cmd.Env = r.dir, append(append([]string(nil), g.env...), r.env...)
 	cmd.Stdout, cmd.Stderr = &stdout, stderr
-	// The go command starts compilers and linkers; a group of their own lets
-	// one signal end them all.
+	// Use a separate process group, so that one signal also kills the compilers and linkers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second // a grandchild may hold the pipes open
@@ -134,7 +130,7 @@ func (g *goCommand) run(ctx context.Context, r goRun) ([]byte, error) {
 		return nil, context.Cause(ctx)
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !exit.Exited() {
-		// Its children did not get the signal that ended it.
+		// A signal killed the go command but not its children.
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}
 	return stdout.Bytes(), &goError{verb: r.args[0], tail: stderr.tail(), err: err}

@@ -8,16 +8,17 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 )
 
-// Mirror is a place that serves what another host has, in the same layout.
+// Mirror redirects downloads from Host to a Location with the same layout.
 type Mirror struct {
 	Host string // dl.k8s.io
 	At   string // https://mirror.example/k8s, or for images registry.example/quay
 }
 
-// place is a host with a path, if any; https unless it says otherwise.
+// mirrorLocation matches a host with an optional scheme, login, port and path. The default scheme
+// is https.
 var place = regexp.MustCompile(`^(https?://)?([^/@]+@)?([\w.-]+|\[[\w:]+\])(:\d+)?(/[^;]*)?$`)
 
-// ParseMirrors reads HOST=PLACE, separated by commas or blanks.
+// ParseMirrors parses HOST=LOCATION pairs separated by commas or spaces.
 func ParseMirrors(s string) ([]Mirror, error) {
 	var out []Mirror
 	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
@@ -30,7 +31,7 @@ func ParseMirrors(s string) ([]Mirror, error) {
 	return out, nil
 }
 
-// mirrored is where an address is looked for: url with a scheme, or an image's name.
+// mirrored rewrites a URL or image reference to use its mirror, if it has one.
 func (f *fetcher) mirrored(url string) string {
 	scheme, rest, ok := strings.Cut(url, "://")
 	if !ok {
@@ -71,5 +72,5 @@ func (f *fetcher) imageOf(r *Release) string {
 // login finds USER:PASSWORD@ before a host, also where that follows HOST=.
 var login = regexp.MustCompile(`^([^/:=]*=)?(\w+://)?([^/]+)@`)
 
-// public is an address without its login, as it is printed and kept: logs of CI are read by many.
+// redactLogin removes the credentials from an address, so that it is safe to print or store.
 func public(at string) string { return login.ReplaceAllString(at, "$1$2") }

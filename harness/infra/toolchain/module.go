@@ -15,12 +15,12 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// moduleSource builds a component from its published module, in a build module
-// that pins the version of everything.
+// moduleSource compiles a component from its published Go module, with all dependency versions
+// pinned.
 type moduleSource struct{ compilation }
 
-// Identify names the version and, for the default one, the committed pin. What
-// other versions are built with is resolved when they are.
+// Identify uses the version, and for the default version also the committed pin. Dependencies of
+// other versions are resolved at build time.
 func (s *moduleSource) Identify() (Identity, error) {
 	id := Identity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
 	if !s.pinned() {
@@ -71,8 +71,8 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 		copyAssets(s.component, root, dir)
 }
 
-// replaceByCopy makes the build module use an edited copy of the component's
-// module. Its requirements are the same, so the pin holds for all others.
+// replaceByCopy points the build module at a patched copy of the component's module. The copy has
+// the same requirements, so the pin remains valid.
 func (s *moduleSource) replaceByCopy(build, root, dir string) error {
 	if err := s.copied(root, dir); err != nil {
 		return err
@@ -95,7 +95,7 @@ func (s *moduleSource) replaceByCopy(build, root, dir string) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// root downloads the component's module and returns where its sources are.
+// root downloads the component's module and returns its source directory.
 func (s *moduleSource) root(ctx context.Context, build string) (string, error) {
 	m, err := s.fetch(ctx, build, s.component.Module)
 	if err == nil && m.Error != "" {
@@ -104,9 +104,8 @@ func (s *moduleSource) root(ctx context.Context, build string) (string, error) {
 	return m.Dir, err
 }
 
-// findPin reads the pin: the committed one for the default version, the one in
-// the cache for a version built before, and else one that it resolves now, in
-// temp. The version's lock is held.
+// findPin returns the committed pin for the default version. For other versions it returns the
+// cached pin, or resolves a new one in temp. The caller holds the version's lock.
 func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	if s.pinned() {
 		return committedPin(s.component.Pin)
@@ -114,7 +113,7 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	if old := s.component.Oldest; old != "" && semver.Compare(s.version, old) < 0 {
 		return pin{}, s.versionError(ErrVersionUnavailable, "releases before "+old+" do not build with today's Go")
 	}
-	// The programs decide which modules go.sum must hold.
+	// The set of programs determines which modules go.sum must list.
 	programs := sha256.Sum256([]byte(strings.Join(s.component.packages(), " ")))
 	dir := s.shop.cache.pinDir(s.component.Name, s.version, fmt.Sprintf("%x", programs[:4]))
 	if p, err := readPin(dir); !errors.Is(err, fs.ErrNotExist) {
@@ -129,11 +128,11 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	return readPin(dir)
 }
 
-// resolve makes dir the component's build module. Everything fetched is
-// verified by Go's checksum database.
+// resolve writes the component's build module to dir. Go's checksum database verifies all
+// downloads.
 func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	s.meter.phase(PhaseResolve)
-	// A module of our own keeps the go command from finding one above dir.
+	// An empty go.mod stops the go command from using one in a parent directory.
 	if err := (pin{mod: []byte("module reckon.build/resolve\n")}).write(dir); err != nil {
 		return err
 	}
@@ -149,8 +148,8 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 		return err
 	}
 	for _, p := range s.component.packages() {
-		// One at a time: a tool directive keeps the package's own
-		// dependencies in go.mod and go.sum, and nothing else.
+		// Add one program at a time. A tool directive keeps only that package's dependencies in
+		// go.mod and go.sum.
 		args := []string{"get", "-tool", p + "@" + s.version}
 		env := []string{"GOFLAGS=" + strings.Replace(lookup(s.gocmd.env, "GOFLAGS"), "-mod=readonly", "-mod=mod", 1)}
 		if _, err := s.runOnline(ctx, goRun{dir: dir, env: env, args: args}); err != nil {
@@ -160,8 +159,8 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	return nil
 }
 
-// fetchModFile downloads the module and returns its go.mod. It tells a version
-// that is not served, or that wants a newer Go, from other failures.
+// fetchModFile downloads the module and returns its go.mod. It returns a *VersionError if the
+// version is unavailable or needs a newer Go.
 func (s *moduleSource) fetchModFile(ctx context.Context, dir string) ([]byte, error) {
 	at := s.component.Module + "@" + s.version
 	s.meter.send(PhaseDownload, 0, 0, at)
@@ -192,7 +191,7 @@ func (s *moduleSource) versionError(kind error, reason string) *VersionError {
 	return &VersionError{Kind: kind, Component: s.component.Name, Version: s.version, Reason: reason}
 }
 
-// withVersions adds the versions that can be had to a VersionError.
+// withVersions adds the list of available versions to a VersionError.
 func (s *moduleSource) withVersions(ctx context.Context, err error) error {
 	if e, ok := errors.AsType[*VersionError](err); ok {
 		e.Available, _ = s.shop.available(ctx, s.component)

@@ -1,12 +1,11 @@
 package toolchain
 
-// nodeComponents are what a node of a real cluster is made of, beside the
-// control plane.
+// nodeComponents returns the components of a kind node other than the control plane.
 func nodeComponents() []Component {
 	return []Component{kubernetesNode(), containerd(), runc(), criTools(), cniPlugins(), coreDNS(), kind(), pause(), nodeRoot(), kindNode()}
 }
 
-// kubernetesNode is apart from kubernetes because embedded clusters do without.
+// kubernetesNode is separate from kubernetes because embedded clusters do not need it.
 func kubernetesNode() Component {
 	c := kubernetes()
 	c.Name, c.Pin = "kubernetes-node", "kubernetes-node"
@@ -36,8 +35,8 @@ func containerd() Component {
 	}
 }
 
-// runc enters namespaces in C. Without the seccomp tag it refuses pods that ask
-// for the runtime's default profile, as Argo Rollouts' own manifests do.
+// runc needs cgo to enter namespaces. Without the seccomp tag it rejects pods that use the
+// RuntimeDefault profile, as the Argo Rollouts manifests do.
 func runc() Component {
 	return Component{
 		Name: "runc", Module: "github.com/opencontainers/runc", Default: "v1.5.3", Pin: "runc",
@@ -82,8 +81,8 @@ func coreDNS() Component {
 	}
 }
 
-// kind's module holds the files of its node images, of the version that makes
-// the clusters (go.mod). The program is for people who want to look closer.
+// kind provides the node image files, from the same kind version that creates the clusters
+// (go.mod). Its binary is only for manual debugging.
 func kind() Component {
 	var assets []string
 	for _, dir := range []string{
@@ -109,12 +108,12 @@ func pause() Component {
 	}
 }
 
-// nodeRoot is what kind's base image (images/base/Dockerfile, v0.33.0) installs,
-// less what storage needs, and more: socat for port forwarding, ebtables.
+// nodeRoot has the packages of kind's base image (images/base/Dockerfile, v0.33.0), without those
+// for storage. It adds ebtables, and socat for port forwarding.
 func nodeRoot() Component {
 	return Component{
 		Name: "node-root", Module: "debian", Default: "v12.0.0", Recipe: RecipeDebian,
-		// Those that fill the node's store when its image is made. Their paths are Debian's.
+		// These programs preload the node's image store at build time. The paths are Debian's.
 		Programs: []Program{{Name: "containerd", Package: "usr/bin/containerd"}, {Name: "ctr", Package: "usr/bin/ctr"}},
 		Packages: []string{
 			"systemd", "dbus", "conntrack", "iptables", "nftables", "iproute2", "ethtool", "util-linux", "mount", "kmod", "libseccomp2",
@@ -124,7 +123,7 @@ func nodeRoot() Component {
 	}
 }
 
-// kindNode's version is that of Kubernetes.
+// kindNode is the node image. Its version is the Kubernetes version.
 func kindNode() Component {
 	k := kubernetes()
 	return Component{

@@ -20,24 +20,23 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// NodeRepository is what node images of ours are called. No registry has it.
+// NodeRepository is the repository name of Reckon's node images. They exist only locally.
 const NodeRepository = "localhost/reckon/kind-node"
 
-// nodeFormat changes when the way in which a node image is put together does.
+// nodeFormat must be incremented when the assembly of node images changes.
 const nodeFormat = 4
 
-// nodeSource makes the image of kind's nodes from components: what kind's own
-// base image (images/base/Dockerfile) and "kind build node-image" do, without a
-// container engine and without downloads of binaries or images.
+// nodeSource assembles a kind node image from components. It replaces kind's base image
+// (images/base/Dockerfile) and "kind build node-image", and needs no container engine or prebuilt
+// image.
 type nodeSource struct {
 	compilation
 	parts map[string]Artifact // set by Make
 }
 
-// nodeParts are the components of a node image. Those of Kubernetes have the node's
-// version and come first, since there may be no such version; the others have their
-// default. Debian's containerd, with its runc and CNI plugins, serves kubelets up to
-// 1.35: those after it want containerd 2, which has to be compiled.
+// nodeParts returns the components of a node image. The Kubernetes components use the node's
+// version and come first, so that an unknown version fails early. Debian's containerd, runc and CNI
+// plugins work up to Kubernetes 1.35. Later kubelets need containerd 2, which must be compiled.
 func (s *nodeSource) nodeParts() []string {
 	parts := []string{"kubernetes", "kubernetes-node", "node-root", "kind", "etcd", "coredns", "pause"}
 	if s.debianRuntime() {
@@ -48,7 +47,7 @@ func (s *nodeSource) nodeParts() []string {
 
 func (s *nodeSource) debianRuntime() bool { return semver.Compare(s.version, "v1.36.0-0") < 0 }
 
-// Identify names what each part is made of, wherever it comes from.
+// Identify uses the build inputs of every part, whichever source provides it.
 func (s *nodeSource) Identify() (Identity, error) {
 	inputs := []string{fmt.Sprint(nodeFormat)}
 	for _, name := range s.nodeParts() {
@@ -60,7 +59,7 @@ func (s *nodeSource) Identify() (Identity, error) {
 		if err != nil {
 			return Identity{}, err
 		}
-		offers, err := s.shop.offers(c, sources[len(sources)-1:]) // its recipe, if it has to be compiled
+		offers, err := s.shop.offers(c, sources[len(sources)-1:]) // the last source is the one that compiles it
 		if err != nil {
 			return Identity{}, err
 		}
@@ -76,11 +75,11 @@ func (s *nodeSource) part(c Component) Request {
 	return Request{Component: c.Name, Version: c.Default}
 }
 
-// build gets the parts, and returns a digest of all that they hold.
+// build builds all parts and returns a digest of their contents.
 func (s *nodeSource) build(ctx context.Context) (string, error) {
 	s.parts = map[string]Artifact{}
 	h := sha256.New()
-	fmt.Fprintln(h, nodeFormat) // engines know an image by its tag
+	fmt.Fprintln(h, nodeFormat) // the tag must change with the format
 	for _, name := range s.nodeParts() {
 		part, err := s.shop.builder.Build(ctx, s.part(Component{Name: name}))
 		if err != nil {
@@ -96,8 +95,7 @@ func (s *nodeSource) build(ctx context.Context) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// content is a digest of what an entry holds: of the programs as recorded, of
-// the assets as they are.
+// content returns a digest of the artifact's recorded binary digests and current asset files.
 func (a Artifact) content() (string, error) {
 	h := sha256.New()
 	for _, b := range a.Binaries {
@@ -111,7 +109,7 @@ func (a Artifact) content() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// Make puts the image together.
+// Make builds the parts and assembles the image.
 func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	content, err := s.build(ctx)
 	if err != nil {
@@ -121,7 +119,7 @@ func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error)
 	return origin, s.assemble(ctx, dir, work, s.version+"-"+content[:12])
 }
 
-// assemble puts the image together and names it.
+// assemble writes the node image with the given tag.
 func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error {
 	s.meter.phase(PhaseAssemble)
 	tree := image.NewTree()
@@ -139,7 +137,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 		return err
 	}
 	img, err := image.New(v1.Config{
-		// systemd looks for the first, and ends on the second only.
+		// systemd needs this variable to detect a container, and shuts down only on this signal.
 		Env: []string{"container=docker", image.Path}, StopSignal: "SIGRTMIN+3",
 		Entrypoint: []string{"/usr/local/bin/entrypoint", "/sbin/init"},
 		Labels:     map[string]string{"dev.reckon": "kind-node", "dev.reckon.kubernetes": s.version},
@@ -150,7 +148,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 	return writeImages(dir, map[string]v1.Image{NodeRepository + ":" + tag: img})
 }
 
-// layer is a layer that a part holds as a file.
+// layer opens a layer stored in a part's assets.
 func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
 	return image.LayerFile(filepath.Join(s.parts[part].Assets, file))
 }
@@ -182,9 +180,9 @@ func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) err
 	for _, unit := range []string{"kubelet", "containerd", "undo-mount-hacks"} {
 		tree.Link("etc/systemd/system/multi-user.target.wants/"+unit+".service", "/etc/systemd/system/"+unit+".service")
 	}
-	// It would register interpreters with the kernel of the host.
+	// Mask this service, which would register interpreters with the host's kernel.
 	tree.Link("etc/systemd/system/systemd-binfmt.service", "/dev/null")
-	// The kernel's log is the host's.
+	// Do not read the kernel log, which is the host's.
 	tree.Data("etc/systemd/journald.conf.d/kind.conf", 0o644, []byte("[Journal]\nReadKMsg=no\n"))
 	tree.Dir("etc/kubernetes/manifests", 0o755)
 	tree.Data("kind/version", 0o644, []byte(s.version))
@@ -192,8 +190,8 @@ func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) err
 	return nil
 }
 
-// nodeStorage is the StorageClass that kind installs. Nothing provisions for it:
-// kind's own needs an image, and drills need no volumes.
+// nodeStorage is the StorageClass that kind installs. It has no provisioner, because kind's needs
+// another image and drills use no volumes.
 const nodeStorage = `apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -203,7 +201,7 @@ provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 `
 
-// nodePrograms are directories of the node and what stands there, by part.
+// nodePrograms lists the directory in the node for each part's binaries.
 var nodePrograms = []struct{ part, dir string }{
 	{"containerd", "usr/local/bin"}, {"crictl", "usr/local/bin"}, {"runc", "usr/local/sbin"},
 	{"kubernetes-node", "usr/bin"}, {"cni-plugins", "opt/cni/bin"},
@@ -226,7 +224,7 @@ func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) 
 	return nil
 }
 
-// linkRuntime puts Debian's runtime where kind's files look for one.
+// linkRuntime links Debian's container runtime to the paths that kind expects.
 func linkRuntime(tree *image.Tree) {
 	for _, program := range []string{"containerd", "containerd-shim-runc-v2", "ctr"} {
 		tree.Link("usr/local/bin/"+program, "/usr/bin/"+program)
@@ -236,7 +234,7 @@ func linkRuntime(tree *image.Tree) {
 	}
 }
 
-// runtimePart is the part that has containerd and ctr.
+// runtimePart returns the artifact that provides containerd and ctr.
 func (s *nodeSource) runtimePart() Artifact {
 	if s.debianRuntime() {
 		return s.parts["node-root"]
@@ -244,9 +242,8 @@ func (s *nodeSource) runtimePart() Artifact {
 	return s.parts["containerd"]
 }
 
-// addSpec adds the specification that every container starts from: containerd's
-// default without limits on resources, and with kind's hook that hides the
-// machine's identity (images/base/Dockerfile).
+// addSpec adds the base OCI runtime spec: containerd's default without rlimits, plus kind's hook
+// that hides the host's identity (images/base/Dockerfile).
 func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) error {
 	ctr, err := s.runtimePart().Path("ctr")
 	if err != nil {
@@ -288,8 +285,8 @@ func (s *nodeSource) addImages(ctx context.Context, tree *image.Tree, work strin
 
 var sandboxImage = regexp.MustCompile(`(?m)^\s*sandbox_image\s*=\s*"([^"]+)"`)
 
-// imageNames asks kubeadm what it will ask for. The pause image is the one that
-// containerd's configuration names.
+// imageNames returns the images that kubeadm needs, with the pause image from containerd's
+// configuration.
 func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
 	kubeadm, err := s.parts["kubernetes-node"].Path("kubeadm")
 	if err != nil {
@@ -311,14 +308,15 @@ func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
 	return append(refs, string(pause[1])), nil
 }
 
-// repository is the last element of an image's name, without the tag.
+// repository returns the last path element of an image name, without the tag.
 func repository(ref string) string {
 	last := ref[strings.LastIndex(ref, "/")+1:]
 	name, _, _ := strings.Cut(last, ":")
 	return name
 }
 
-// nodeImages says of what part each image is made, and where its program stands.
+// nodeImages maps each image to the part that provides its binary and the binary's path in the
+// image.
 var nodeImages = map[string]struct{ part, path string }{
 	"kube-apiserver":          {"kubernetes", "usr/local/bin/kube-apiserver"},
 	"kube-controller-manager": {"kubernetes", "usr/local/bin/kube-controller-manager"},
@@ -329,8 +327,8 @@ var nodeImages = map[string]struct{ part, path string }{
 	"pause":                   {"pause", "pause"},
 }
 
-// writeImage makes one image: the program on nothing, those of Kubernetes on the loader
-// that conda-forge's want, which is among the programs that kube-proxy calls.
+// writeImage writes an image that contains one binary. Kubernetes images also get the firewall
+// layer, which has kube-proxy's tools and the loader that conda-forge's binaries need.
 func (s *nodeSource) writeImage(ref, file string) error {
 	of, ok := nodeImages[repository(ref)]
 	if !ok {
@@ -364,7 +362,7 @@ func (s *nodeSource) writeImage(ref, file string) error {
 	return image.WriteOCI(file, ref, img)
 }
 
-// writeImages writes archives for docker load into an entry.
+// writeImages writes `docker load` archives into a cache entry.
 func writeImages(dir string, images map[string]v1.Image) error {
 	if err := os.MkdirAll(filepath.Join(dir, "images"), 0o755); err != nil {
 		return err

@@ -14,9 +14,9 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// containerdConfig is for a containerd that only ever imports: no plugin that
-// would reach for the host's networks, cgroups or file systems. The sockets are
-// named by way of the working directory, since their path may have only 108 bytes.
+// containerdConfig configures a containerd that only imports images. It disables plugins that touch
+// the host's network, cgroups or file systems. Socket paths use /proc/self/cwd to stay within the
+// 108-byte limit.
 const containerdConfig = `version = 3
 root = "store"
 state = "run"
@@ -31,9 +31,8 @@ disabled_plugins = [
   address = "/proc/self/cwd/t.sock"
 `
 
-// importImages lets the node's own containerd, run here for a moment, import the
-// archives, and adds its store to the tree. Nothing is unpacked: nodes do that
-// when they start the first container of an image.
+// importImages briefly runs the node's containerd on this machine to import the archives, and adds
+// its store to the tree. Nodes unpack each image on first use.
 func (s *nodeSource) importImages(ctx context.Context, tree *image.Tree, work string, archives []string) error {
 	dir := filepath.Join(work, "containerd")
 	if err := os.Mkdir(dir, 0o711); err != nil {
@@ -76,7 +75,7 @@ func (s *nodeSource) withContainerd(ctx context.Context, dir string, do func(con
 		<-result
 		return fmt.Errorf("containerd ended by itself: %v: %s", early, oneLine(lines.tail()))
 	}
-	_ = cmd.Process.Signal(syscall.SIGTERM) // it closes its database
+	_ = cmd.Process.Signal(syscall.SIGTERM) // lets it close its database
 	select {
 	case <-ended:
 	case <-time.After(10 * time.Second):
@@ -110,7 +109,7 @@ func (s *nodeSource) importAll(ctx context.Context, dir string, archives []strin
 	return nil
 }
 
-// awaitSocket waits for a socket to be there.
+// awaitSocket waits up to a minute for a socket file to exist.
 func awaitSocket(ctx context.Context, socket string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("containerd did not open its socket within a minute"))
 	defer cancel()
@@ -126,7 +125,8 @@ func awaitSocket(ctx context.Context, socket string) error {
 	}
 }
 
-// addStore adds content and metadata; the rest of the store is empty or made anew.
+// addStore adds containerd's blobs and metadata database to the tree. Its other files are empty or
+// recreated at startup.
 func addStore(tree *image.Tree, store string) error {
 	return filepath.WalkDir(store, func(file string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

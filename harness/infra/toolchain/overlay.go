@@ -10,20 +10,19 @@ import (
 	"strings"
 )
 
-// Edit is a change to one source file of a component. Neither the module cache
-// nor a user's directory is written: a module is copied and a directory is
-// overlaid (go build's -overlay refuses files of the module cache). Edits are
-// part of the key and of the recorded origin.
+// Edit is a text replacement in one file of a component. The original is never modified: a local
+// directory is overlaid, and a module is copied because -overlay rejects files in the module cache.
+// Edits are part of the cache key and the recorded Origin.
 type Edit struct {
 	File string `json:"file"` // relative to the module's root
-	Old  string `json:"old"`  // text that stands there exactly once
+	Old  string `json:"old"`  // must occur exactly once
 	New  string `json:"new"`
 	Why  string `json:"why"`
 }
 
-// edited returns the files below root that the edits change, with their new
-// text, by path. A source that reads as edited already needs nothing; one with
-// neither text is an error, because what the edit is for would silently be missing.
+// editedFiles returns the new content of each edited file under root, by path. It skips files that
+// are already edited. A file with neither the old nor the new text is an error, so that an edit is
+// never silently lost.
 func (c *compilation) edited(root string) (map[string]string, error) {
 	out := map[string]string{}
 	for _, e := range c.component.Edits {
@@ -45,7 +44,7 @@ func (c *compilation) edited(root string) (map[string]string, error) {
 	return out, nil
 }
 
-// copied copies the component's sources from root into dir, edited.
+// copyEdited copies the component's sources from root to dir and applies the edits.
 func (c *compilation) copied(root, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(root)); err != nil {
 		return fmt.Errorf("copying the sources of %s: %w", c.component.Name, err)

@@ -13,18 +13,18 @@ import (
 	"path/filepath"
 )
 
-// Programs of ours that run in images: they have to be made where there is
-// nothing but this binary, so it carries their sources.
+// own holds the sources of Reckon's helper programs for images. They are embedded so that they can
+// be built without a checkout.
 //
 //go:embed own
 var own embed.FS
 
-// notOurs is what the sources begin with that import modules which reckon itself
-// does not need: the go command passes them by until they are written out.
+// ignoreBuildTag starts embedded sources that import modules outside Reckon's go.mod. It hides them
+// from Reckon's own build and is stripped when they are extracted.
 const notOurs = "//go:build ignore\n"
 
-// ownSource builds a program of ours: of the standard library, or with modules
-// at the versions of the component's pin.
+// embeddedSource compiles a program whose sources are embedded in Reckon. Any dependencies come
+// from the component's pin.
 type ownSource struct{ compilation }
 
 // Identify hashes the sources and the pin.
@@ -89,7 +89,7 @@ func (s *ownSource) Make(ctx context.Context, dir, work string) (Origin, error) 
 		s.compile(ctx, src, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work)
 }
 
-// each calls do with all sources, in order.
+// each calls do for every source file, in lexical order.
 func (s *ownSource) each(do func(name string, text []byte) error) error {
 	files := s.component.Sources
 	if files == nil {

@@ -13,17 +13,16 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// The files are not called go.mod: embed refuses a directory that has one,
-// since it would be another module.
+// pins holds the committed pins. The files end in .pin, because embed rejects a directory that
+// contains a go.mod.
 //
 //go:embed pins
 var pins embed.FS
 
-// pin is a build module: a go.mod that requires the component, and a go.sum
-// with the checksum of every module that takes part. The committed ones of kwok and
-// CoreDNS, which are no component under test, require what Kubernetes' own does of
-// the modules that they share, so that four fifths of their packages are compiled
-// once for all three.
+// pin is the go.mod and go.sum of a build module, a small module that requires the component and
+// fixes all its dependencies. The committed pins of kwok and CoreDNS, which are not under test, use
+// Kubernetes' versions of shared modules. Four fifths of their packages are then compiled only
+// once.
 type pin struct{ mod, sum []byte }
 
 // committedPin returns the pin of a component's default version.
@@ -46,7 +45,7 @@ func readPin(dir string) (pin, error) {
 	return pin{mod: mod, sum: sum}, err
 }
 
-// write makes dir a build module.
+// write writes go.mod and go.sum to dir.
 func (p pin) write(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -68,10 +67,9 @@ func (p pin) moduleSum(module, version string) string {
 	return ""
 }
 
-// buildModule writes the go.mod of a module that builds a component as its own
-// module would: the directives that count only in the main module (replace,
-// exclude, godebug) are taken over, and so is the go line, which decides the
-// defaults of GODEBUG. source is the component's own go.mod.
+// buildModule returns a go.mod that builds a component as its own go.mod, source, would. It copies
+// the directives that apply only in the main module (replace, exclude, godebug) and the go line,
+// which sets the GODEBUG defaults.
 func buildModule(name, module, version string, source []byte) ([]byte, error) {
 	from, err := modfile.Parse(module+"@"+version+"/go.mod", source, nil)
 	if err != nil {
@@ -103,11 +101,9 @@ func buildModule(name, module, version string, source []byte) ([]byte, error) {
 
 type target struct{ path, version string }
 
-// replacement rewrites one replace directive for use outside of the module.
-// Kubernetes replaces its libraries by directories that the module's archive
-// lacks; the same sources are published as modules, v1.37.2's as v0.37.2.
-// Other replacements by directories cannot be followed: the module that is
-// named in the requirement takes part then, as in any build from outside.
+// replacement rewrites a replace directive for use outside its module. Kubernetes replaces its
+// libraries with staging directories that its archive omits, so these map to the published modules
+// (v1.37.2 to v0.37.2). Other directory replacements are dropped, and the required version is used.
 func replacement(r *modfile.Replace, version string) (target, bool) {
 	if r.New.Version != "" {
 		return target{r.New.Path, r.New.Version}, true

@@ -17,21 +17,21 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// ImageSpec says what an image of a component's programs looks like: the
-// programs on an empty file system, which is enough for static ones.
+// ImageSpec describes an image that contains only a component's statically linked programs.
 type ImageSpec struct {
-	// Repository is the image's name without a tag; empty: one of ours. No
-	// registry has it: nodes get it loaded, and pods must not pull it.
+	// Repository is the image name without a tag. It defaults to localhost/reckon/<component>. The
+	// image is loaded into nodes, so pods must not pull it.
 	Repository string
-	// Programs by their path in the image. Empty: all, in /usr/local/bin.
+	// Programs maps paths in the image to program names. Empty means all programs in
+	// /usr/local/bin.
 	Programs map[string]string
-	// Entrypoint; empty: the component's first program.
+	// Entrypoint defaults to the component's first program.
 	Entrypoint []string
-	// User and group by number; empty: root.
+	// User is the numeric user and group. Empty means root.
 	User string
 }
 
-// imageFormat changes when the content of an image of the same inputs does.
+// imageFormat must be incremented when the same inputs produce a different image.
 const imageFormat = 1
 
 // complete fills in defaults.
@@ -51,9 +51,8 @@ func (s ImageSpec) complete(a Artifact) ImageSpec {
 	return s
 }
 
-// Image makes an image of an artifact's programs, as an OCI archive for the
-// containerd of a node, or takes it from the cache. Programs and specification
-// decide its digest and its tag.
+// Image returns an OCI archive of an artifact's programs, building it unless it is cached. The
+// programs and spec determine its digest and tag.
 func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -95,7 +94,7 @@ func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image,
 	return loadImage(entry)
 }
 
-// digestsOf are an artifact's programs without their places on this machine.
+// digestsOf returns an artifact's binaries without their local paths.
 func digestsOf(a Artifact) []Binary {
 	out := slices.Clone(a.Binaries)
 	for i := range out {
@@ -145,7 +144,7 @@ const (
 	imageAbout   = "image.json"
 )
 
-// describeImage is the record of an archive below dir.
+// describeImage returns the metadata of the archive at rel under dir.
 func describeImage(ref, rel, dir string, img v1.Image) (Image, error) {
 	digest, err := img.Digest()
 	if err != nil {
@@ -162,7 +161,7 @@ func describeImage(ref, rel, dir string, img v1.Image) (Image, error) {
 	return Image{Ref: ref, Path: rel, Digest: digest.String(), ID: id.String(), Size: info.Size()}, nil
 }
 
-// loadImage reads a cached image; one that is not whole is ErrDamaged.
+// loadImage reads a cached image. It returns ErrDamaged if the image is incomplete.
 func loadImage(dir string) (Image, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, imageAbout))
 	if err != nil {

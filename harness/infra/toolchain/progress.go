@@ -2,56 +2,54 @@ package toolchain
 
 import "strings"
 
-// Phase is what a build is at.
+// BuildPhase is the current step of a build.
 type Phase string
 
-// The phases, in their usual order. A cached component goes to PhaseReady at
-// once.
+// Build phases, in their usual order. A cached component reports only PhaseReady.
 const (
-	PhaseWait     Phase = "waiting"     // another builder is at the same target
+	PhaseWait     Phase = "waiting"     // another process is building the same version
 	PhaseResolve  Phase = "resolving"   // finding the versions of all modules
-	PhaseDownload Phase = "downloading" // Done modules so far; Total is not known
+	PhaseDownload Phase = "downloading" // Done counts modules; Total is unknown
 	PhaseCompile  Phase = "compiling"   // Done of Total packages
 	PhaseLink     Phase = "linking"
 	PhaseUnpack   Phase = "unpacking"  // packages of a root file system
 	PhaseAssemble Phase = "assembling" // an image
-	PhaseTrusted  Phase = "trusted"    // a download whose digest was not known, Item has address and digest
+	PhaseTrusted  Phase = "trusted"    // a download had no known digest; Item has its URL and digest
 	PhaseRetry    Phase = "retrying"   // a download failed; Item has the error and the wait
-	PhasePassed   Phase = "passed"     // a source could not serve, Item says why; the next is tried
-	PhaseReady    Phase = "ready"      // Item says from where, unless it was cached
+	PhasePassed   Phase = "passed"     // a source failed and the next is tried; Item has the reason
+	PhaseReady    Phase = "ready"      // Item names the source, unless it was cached
 )
 
-// Event is one step of a build.
+// BuildEvent reports the progress of a build.
 type Event struct {
 	Component string
 	Version   string
 	Phase     Phase
 	Done      int    // never above Total, unless Total is 0
 	Total     int    // 0 means unknown
-	Item      string // the package, module or address just begun, if any
+	Item      string // the package, module or URL just started, if any
 }
 
-// Progress receives events. Within one Build they come one after the other;
-// builds that run side by side share the Progress, which must allow that.
-// Update must return soon: the go command waits for it.
+// Progress receives build events. One Build sends them sequentially, but concurrent builds call
+// Update concurrently. Update must return quickly, because it blocks the go command.
 type Progress interface{ Update(Event) }
 
-// ProgressFunc makes a function a Progress.
+// ProgressFunc adapts a function to the Progress interface.
 type ProgressFunc func(Event)
 
 // Update calls the function.
 func (f ProgressFunc) Update(e Event) { f(e) }
 
-// meter turns the lines of the go command into events of one build.
+// progressReporter converts the go command's output into the events of one build.
 type meter struct {
 	to    Progress
-	event Event // component and version filled in
+	event Event // template with Component and Version set
 
 	downloads int
-	todo      map[string]bool // packages that the list said are to be compiled
+	todo      map[string]bool // true for packages that still need compiling
 	total     int
 	begun     int
-	mains     map[string]bool // programs not yet begun
+	mains     map[string]bool // main packages not yet started
 }
 
 func newMeter(to Progress, component, version string) *meter {
@@ -71,7 +69,7 @@ func (m *meter) send(p Phase, done, total int, item string) {
 	m.to.Update(e)
 }
 
-// download recognises the go command's note about a module it fetches.
+// download reports progress and returns true if line is a "go: downloading" message.
 func (m *meter) download(line string) bool {
 	item, ok := strings.CutPrefix(line, "go: downloading ")
 	if ok {
@@ -81,11 +79,9 @@ func (m *meter) download(line string) bool {
 	return ok
 }
 
-// expect sets the packages to be compiled: true for those out of date. All
-// others are known as packages too, since the list may be wrong: another
-// build may have filled the compile cache meanwhile, or emptied it, and a
-// package counts as out of date if one that it imports is, although compiling
-// that may well make what it was. mains are the programs, which end a build.
+// expect sets the packages of the build, where true means stale, and its main packages. Up-to-date
+// packages are kept too, because the list can be wrong: another build may change the build cache,
+// and a package with a stale import may not need recompiling.
 func (m *meter) expect(packages map[string]bool, mains []string) {
 	m.todo, m.total, m.begun, m.mains = packages, 0, 0, map[string]bool{}
 	for _, stale := range packages {
@@ -105,10 +101,9 @@ func (m *meter) expect(packages map[string]bool, mains []string) {
 	m.send(PhaseCompile, 0, m.total, "")
 }
 
-// compile recognises the import path that go build -v prints when it begins a
-// package. A package counts as done when it is begun: too early by as many as
-// the go command compiles side by side. The linker begins when nothing is left
-// or all programs were begun, whatever the count says.
+// compile reports progress and returns true if line is an import path printed by go build -v. A
+// package counts as done when it starts, so the count is slightly ahead. Linking is reported once
+// all packages, or all main packages, have started.
 func (m *meter) compile(line string) bool {
 	stale, known := m.todo[line]
 	if !known || !stale {

@@ -19,37 +19,35 @@ import (
 	"golang.org/x/mod/module"
 )
 
-// Release says where a component's makers publish its programs: as files, or in an
-// image. Texts may hold {version}, {number} (the version without its v), {arch} and
-// {program}.
+// Release locates a component's upstream binaries, published as files or in an image. Its strings
+// may contain {version}, {number} (the version without "v"), {arch} and {program}.
 type Release struct {
-	File  string // address of a program, or of a .tar.gz that holds it
-	Image string // reference of an image that holds it
+	File  string // URL of a binary, or of a .tar.gz that contains it
+	Image string // reference of an image that contains the binary
 	In    string // the program's path in the archive or image
-	Sums  string // address of the file's SHA-256, alone or in a list of sha256sum; may hold {file}. Empty: none is published
-	Query string // what the module registry calls the version; empty: as everybody
-	Edits []Edit // what the component's edits are in the finished program; as long as what they replace
+	Sums  string // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
+	Query string // the version's name in the module proxy, if different
+	Edits []Edit // binary equivalents of Component.Edits; Old and New have equal length
 
 	// FormerImage is where the image used to be published. It is only fetched from a mirror.
 	FormerImage string
 }
 
-// serves says whether a version is a release: what is named by a commit is not.
+// hasVersion reports whether upstream binaries can exist for version. Pseudo-versions have none.
 func (r *Release) serves(version string) bool {
 	return r != nil && !module.IsPseudoVersion(version)
 }
 
-// releaseSource takes programs as their makers built them. Manifests come from the
-// module's archive: the sources are the only place that has them for each version.
+// releaseSource downloads upstream binaries. It takes the manifests from the Go module, the only
+// location that has them for every version.
 type releaseSource struct{ compilation }
 
-// Identify names the version: a release's files do not change, which their digests
-// see to.
+// Identify uses the version and edits. Digest checks ensure that a release's files never change.
 func (s *releaseSource) Identify() (Identity, error) {
 	return Identity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
 }
 
-// edits are none where the component is wanted as upstream has it.
+// edits returns the binary patches to apply, or nil if the request skips edits.
 func (s *releaseSource) edits() []Edit {
 	if len(s.component.Edits) == 0 {
 		return nil
@@ -61,7 +59,7 @@ func (s *releaseSource) edits() []Edit {
 func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	f := s.shop.fetcher(s.meter)
 	origin := Origin{Kind: FromRelease, Edits: s.edits()}
-	seen := map[string]string{} // digests, by address
+	seen := map[string]string{} // digests by URL
 	for _, p := range s.component.Programs {
 		to := filepath.Join(dir, "bin", p.Name)
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
@@ -89,7 +87,7 @@ func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, err
 	return origin, nil
 }
 
-// patch makes the edits in the programs.
+// patch applies the edits to the downloaded binaries.
 func (s *releaseSource) patch(bin string) error {
 	for _, e := range s.edits() {
 		file := filepath.Join(bin, e.File)
@@ -107,8 +105,7 @@ func (s *releaseSource) patch(bin string) error {
 	return nil
 }
 
-// program puts one program at to, and returns the address of what it came from,
-// with its digest.
+// program downloads one binary to the path to, and returns the URL and digest of its source.
 func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work string, seen map[string]string) (from, digest string, err error) {
 	r := s.component.Release
 	in := s.fill(r.In, name)
@@ -120,7 +117,7 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	url := s.fill(r.File, name)
 	if in == "" {
 		use := isProgram
-		if r.Sums != "" { // the makers vouch for it
+		if r.Sums != "" { // the published digest already verifies it
 			use = func(string) error { return nil }
 		}
 		digest, err = f.file(ctx, url, s.sums(url, name), to, use)
@@ -135,14 +132,14 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	return url, digest, err
 }
 
-// isProgram refuses what Linux could not execute: an error page, or a download that was cut
-// where the host had not said how long it is. kwok publishes no digest that would tell.
+// isProgram returns an error if file is not a complete executable, such as an error page or a
+// truncated download. kwok publishes no digest that would detect this.
 func isProgram(file string) error {
 	data, err := os.ReadFile(file)
 	if err != nil || bytes.HasPrefix(data, []byte("#!")) {
 		return err
 	}
-	// This reads the table and the names of the sections, which linkers put last.
+	// This reads the section table and names, which linkers put at the end of the file.
 	f, err := elf.NewFile(bytes.NewReader(data))
 	size := uint64(len(data))
 	if err != nil || slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Off+p.Filesz > size }) {
@@ -160,7 +157,7 @@ func (s *releaseSource) fill(text, program string) string {
 		"{arch}", runtime.GOARCH, "{program}", program).Replace(text)
 }
 
-// fromArchive takes one file out of a .tar.gz.
+// fromArchive extracts one file from a .tar.gz.
 func fromArchive(archive, name, to string) error {
 	f, err := os.Open(archive)
 	if err != nil {
@@ -178,8 +175,8 @@ func fromArchive(archive, name, to string) error {
 	return err
 }
 
-// fromTar writes the named file of a tar to an executable one, and says whether
-// there was one.
+// fromTar extracts the named file from a tar stream as an executable, and reports whether it was
+// found.
 func fromTar(r io.Reader, name, to string) (bool, error) {
 	for t := tar.NewReader(r); ; {
 		h, err := t.Next()

@@ -19,9 +19,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 )
 
-// fromImage takes one program out of an image in a registry, and returns the
-// digest of the image for this machine. No engine takes part, and only the layers
-// above the program's own are read beside it.
+// fromImage extracts one program from a registry image and returns the image's digest for this
+// platform. It needs no container engine and skips the layers below the program's.
 func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (digest string, err error) {
 	at := public(f.mirrored(ref))
 	f.meter.send(PhaseDownload, 0, 0, at)
@@ -114,7 +113,7 @@ func isDenied(err error) bool {
 	return ok && (status.code == http.StatusUnauthorized || status.code == http.StatusForbidden)
 }
 
-// refusedBy says what went wrong at a registry, without the page that came with a refusal.
+// registryError describes a registry failure without the response body.
 func refusedBy(at string, err error) error {
 	if err == nil {
 		return nil
@@ -125,7 +124,7 @@ func refusedBy(at string, err error) error {
 	return fmt.Errorf("%s: %w", at, err)
 }
 
-// reference reads an image's name, before which a mirror's address may have left a scheme.
+// reference parses an image reference, which may start with a mirror's URL scheme.
 func reference(at string) (name.Reference, error) {
 	if plain, ok := strings.CutPrefix(at, "http://"); ok {
 		return name.ParseReference(plain, name.Insecure)
@@ -133,8 +132,7 @@ func reference(at string) (name.Reference, error) {
 	return name.ParseReference(strings.TrimPrefix(at, "https://"))
 }
 
-// fromLayers takes a file as a container would see it: of the topmost layer that
-// has it.
+// fromLayers extracts a file from the topmost layer that contains it.
 func fromLayers(img v1.Image, program, to string) error {
 	layers, err := img.Layers()
 	if err != nil {
@@ -149,7 +147,7 @@ func fromLayers(img v1.Image, program, to string) error {
 	return fmt.Errorf("no layer has a file /%s", strings.TrimPrefix(program, "/"))
 }
 
-// fromLayer reads the layer to its end, where its digest is checked.
+// fromLayer extracts a file from a layer. It reads the whole layer, so that the digest is verified.
 func fromLayer(layer v1.Layer, program, to string) (found bool, err error) {
 	r, err := layer.Uncompressed()
 	if err != nil {

@@ -17,17 +17,17 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// A runner is an image with reckon and components in its cache.
+// The runner image contains the reckon binary and a prefilled component cache.
 const (
-	// RunnerRepository is its name until somebody pushes it elsewhere.
+	// RunnerRepository is the runner image's default local name.
 	RunnerRepository = "localhost/reckon"
 	runnerProgram    = "/usr/bin/reckon"
 	runnerCache      = "/usr/lib/reckon"
 )
 
-// RunnerConfig runs reckon as an ordinary user on a root that may be read-only: clusters and
-// temporary files go to one volume, results to the other, where a user's drills are
-// mounted as well.
+// RunnerConfig returns the runner image's configuration. It runs as a non-root user and supports a
+// read-only root file system: clusters and temporary files use /tmp, and results and the user's
+// drills use /work.
 func RunnerConfig() v1.Config {
 	return v1.Config{
 		User:       "65532:65532",
@@ -39,13 +39,14 @@ func RunnerConfig() v1.Config {
 	}
 }
 
-// RunnerRef names the runner of a version of reckon. Tags have no plus sign.
+// RunnerRef returns the runner image reference for a Reckon version. It replaces "+", which is
+// invalid in tags.
 func RunnerRef(version string) string {
 	return RunnerRepository + ":" + strings.ReplaceAll(version, "+", "-")
 }
 
-// WriteRunner writes one as docker save would. Each component is a layer, so that registries
-// and nodes keep what does not change.
+// WriteRunner writes a runner image in `docker save` format. Each component is a separate layer, so
+// that registries and nodes can reuse unchanged ones.
 func WriteRunner(w io.Writer, ref, reckon string, artifacts []Artifact) error {
 	tag, err := name.NewTag(ref)
 	if err != nil {

@@ -9,57 +9,56 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Source is one place that a component comes from: files of its makers, a
-// package, or sources to be compiled.
+// Source is one way to obtain a component: an upstream release, a package, or compiling it.
 type Source interface {
-	// Identify says what Make would make. Every cache hit calls it, so it asks
-	// neither the network nor a program: a machine that has everything needs no Go.
+	// Identify returns the cache identity of what Make would produce. It runs on every cache hit,
+	// so it must not use the network or run programs such as go.
 	Identify() (Identity, error)
 
-	// Make puts bin/<program> for each program, and assets/ if the component has
-	// any, into the empty directory dir, and says where they came from. work is a
-	// scratch directory on the same file system. Both are removed if Make fails.
+	// Make writes bin/<program> for each program, and any assets/, into the empty directory dir and
+	// returns their origin. work is a scratch directory on the same file system. Both are removed
+	// if Make fails.
 	Make(ctx context.Context, dir, work string) (Origin, error)
 
-	// compiler is the release of Go that compiled what Make made, "" if nobody did.
+	// compiler returns the Go version that Make used, or "" if it compiled nothing.
 	compiler() string
 }
 
-// Identity is what a source is going to make.
+// SourceIdentity identifies the output of a Source. The cache key is derived from it.
 type Identity struct {
 	Version string   // as recorded: v1.8.2, or dir:<short hash of the content>
-	Kind    string   // of its origin
-	Inputs  []string // everything that decides the content; hashed into the key
+	Kind    string   // same as Origin.Kind
+	Inputs  []string // all inputs that determine the output
 }
 
-// Origin says where a binary comes from, and is recorded with its digest.
+// Origin records where a binary came from.
 type Origin struct {
 	Kind   string   `json:"kind"`              // one of the kinds below
 	Module string   `json:"module,omitempty"`  // module path
 	Sum    string   `json:"sum,omitempty"`     // go.sum's checksum of the module
-	Files  []string `json:"files,omitempty"`   // what was fetched: addresses or packages, each with its digest
+	Files  []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
 	Dir    string   `json:"dir,omitempty"`     // absolute path at the time of the build
 	Hash   string   `json:"hash,omitempty"`    // of the directory's content, hex
 	Base   string   `json:"base,omitempty"`    // release that the directory is based on, if stated
 	LDFlag string   `json:"ldflags,omitempty"` // value of -ldflags
-	Edits  []Edit   `json:"edits,omitempty"`   // changes that we made, to the sources or to the program
+	Edits  []Edit   `json:"edits,omitempty"`   // patches applied to the sources or the binary
 }
 
 // Kinds of origin.
 const (
-	FromRelease   = "release"     // files or images that the component's makers publish
-	FromConda     = "conda-forge" // a package of that channel
+	FromRelease   = "release"     // files or images published upstream
+	FromConda     = "conda-forge" // a conda-forge package
 	FromModule    = "module"      // compiled from its Go module
-	FromDirectory = "directory"   // compiled from a directory of the user's
-	FromReckon    = "reckon"      // sources and recipes that this program carries
+	FromDirectory = "directory"   // compiled from a local directory
+	FromReckon    = "reckon"      // sources and recipes embedded in Reckon
 	FromDebian    = "debian"      // Debian packages
 )
 
-// Choices are the kinds that a user can choose between, in the order in which they
-// are tried.
+// SelectableSources returns the source kinds that a user can select, in their default order.
 func Choices() []string { return []string{FromRelease, FromConda, FromModule} }
 
-// ParseFrom reads a list of choices, separated by commas; empty means all.
+// ParseSources parses a comma-separated list of source kinds. Empty input returns nil, which allows
+// all.
 func ParseFrom(s string) ([]string, error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, nil
@@ -76,9 +75,8 @@ func ParseFrom(s string) ([]string, error) {
 	return out, nil
 }
 
-// sources are the places that a request can be served from, in the order in which
-// they are tried. From chooses among them and gives the order; what comes from one
-// place only is not chosen.
+// sources returns the sources to try for a request, in order. Builder.From filters and orders them,
+// unless the component has only one source.
 func (s *workshop) sources(c Component, req Request, m *meter) ([]Source, error) {
 	job := compilation{component: c, version: req.Version, shop: s, meter: m}
 	if req.Dir != "" && c.Recipe != "" {
@@ -108,7 +106,7 @@ func (s *workshop) sources(c Component, req Request, m *meter) ([]Source, error)
 // allows reports whether the user permits a kind of source.
 func (s *workshop) allows(kind string) bool { return len(s.from) == 0 || slices.Contains(s.from, kind) }
 
-// published are the sources of a released version.
+// published returns the allowed sources for a published version.
 func (s *workshop) published(job compilation, ipv4Only bool) []Source {
 	order := s.from
 	if len(order) == 0 {
@@ -125,7 +123,7 @@ func (s *workshop) published(job compilation, ipv4Only bool) []Source {
 			out = append(out, &moduleSource{job})
 		}
 	}
-	if len(out) == 0 { // nobody else has it
+	if len(out) == 0 { // no allowed source has it, so compile it
 		out = append(out, &moduleSource{job})
 	}
 	return out

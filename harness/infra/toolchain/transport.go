@@ -11,11 +11,10 @@ import (
 	"time"
 )
 
-// wary is the transport of files and images alike. A host that goes quiet, an answer that
-// is cut and a web page (a proxy that wants a login) are its errors.
+// guardedTransport is the HTTP transport for all downloads. It returns errors for a stalled host, a
+// truncated response and an HTML page, such as a proxy's login page.
 type wary struct {
-	// patience is how long a host may say nothing. A slow one that goes on sending is
-	// waited for.
+	// idleTimeout is how long a host may send no data. A slow but steady download never times out.
 	patience time.Duration
 }
 
@@ -35,7 +34,7 @@ func (w wary) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	resp.Body = &waryBody{wary: w, body: resp.Body, ctx: ctx, cancel: cancel, quiet: quiet}
-	// Of a registry's /v2/ only the status counts, and some answer it with a page.
+	// Some registries return HTML for /v2/, where only the status matters.
 	isPage := resp.StatusCode == http.StatusOK && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html")
 	if isPage && req.URL.Path != "/v2/" {
 		resp.Body.Close()
@@ -44,7 +43,8 @@ func (w wary) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// waryBody counts patience while it is read, so that a slow disk is no quiet host.
+// guardedBody runs the idle timer only during Read, so that a slow disk is not mistaken for a
+// stalled host.
 type waryBody struct {
 	wary
 	body   io.ReadCloser

@@ -11,21 +11,20 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Entry is what there is of one component.
+// ComponentVersions lists the cached and available versions of one component.
 type Entry struct {
 	Component string
 	Default   string
 	Cached    []Artifact
 
-	// Available are the releases that can be downloaded or compiled here,
-	// oldest first. If the registry could not be asked, Offline says why
-	// and these are the releases known to build.
+	// Available lists the releases that can be downloaded or compiled here, oldest first. If the
+	// registry query failed, RegistryErr is set and Available has only the known releases.
 	Available []string
 	Offline   error
 }
 
-// List says what is cached and which versions can be had, in the catalogue's
-// order. It asks the module registry once a component.
+// List returns the cached and available versions of every component, in catalogue order. It queries
+// the module registry once per component.
 func (b *Builder) List(ctx context.Context) ([]Entry, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -48,9 +47,8 @@ func (b *Builder) List(ctx context.Context) ([]Entry, error) {
 	return out, g.Wait()
 }
 
-// Versions returns the releases of a component that can be built here, oldest
-// first. If the registry cannot be asked, it returns those known to build
-// together with the error.
+// Versions returns the releases of a component that can be built here, oldest first. If the
+// registry query fails, it returns the known releases together with the error.
 func (b *Builder) Versions(ctx context.Context, component string) ([]string, error) {
 	s, err := b.workshop()
 	if err != nil {
@@ -63,8 +61,8 @@ func (b *Builder) Versions(ctx context.Context, component string) ([]string, err
 	return s.available(ctx, c)
 }
 
-// available joins what the registry lists and what is known to be had: a registry
-// may serve a version without listing it. Without Go there is nobody to ask it.
+// available merges the registry's version list with c.Known, because a registry may serve versions
+// that it does not list. Without Go it returns only c.Known.
 func (s *workshop) available(ctx context.Context, c Component) ([]string, error) {
 	if c.Recipe == RecipeOwn || c.Recipe == RecipeDebian { // no registry has them
 		return c.Known, nil
@@ -75,7 +73,7 @@ func (s *workshop) available(ctx context.Context, c Component) ([]string, error)
 	}
 	listed, err := listVersions(ctx, g, c.Module)
 	if c.Release != nil && s.allows(FromRelease) || len(c.NeedsGo) > 0 && g.canSwitch(ctx) {
-		c.NeedsGo = nil // the installed Go is no limit
+		c.NeedsGo = nil // the installed Go version does not matter
 	}
 	return buildable(c, listed, g.release), err
 }
@@ -98,8 +96,8 @@ func listVersions(ctx context.Context, g *goCommand, module string) ([]string, e
 	return m.Versions, nil
 }
 
-// buildable leaves out pre-releases that are not known, releases too old to build and those that want
-// a newer Go than goVer.
+// buildable returns the listed and known versions, without unknown pre-releases, releases older
+// than c.Oldest and those that need a newer Go than goVer.
 func buildable(c Component, listed []string, goVer string) []string {
 	all := slices.Concat(listed, c.Known)
 	all = slices.DeleteFunc(all, func(v string) bool {

@@ -12,15 +12,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Commands sends to a Rollout what the kubectl plugin sends: the same merge patches
+// Commands sends the same patches to a Rollout as the kubectl plugin
 // (pkg/kubectl-argo-rollouts/cmd, v1.8.2 to v1.10.1).
 type Commands struct {
 	Client client.Client
-	// UnpauseOnFull: a full promotion also unpauses, as from 1.9 on.
+	// UnpauseOnFull makes a full promotion also clear spec.paused, as the plugin does since v1.9.
 	UnpauseOnFull bool
 }
 
-// CommandsOf are those of the plugin of a version.
+// NewCommands returns Commands that behave like the kubectl plugin of the given version.
 func CommandsOf(c client.Client, version string) Commands {
 	return Commands{Client: c, UnpauseOnFull: semver.Compare(version, "v1.9.0") >= 0}
 }
@@ -35,10 +35,10 @@ func (c Commands) Retry(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.patchStatus(ctx, ro, map[string]any{"abort": false})
 }
 
-// Promote sends `kubectl argo rollouts promote`: promote/promote.go:163 (v1.8.2).
-// A paused Rollout loses its pause conditions; an unpaused canary moves on by one
-// step, whether or not the step is done. One that an inconclusive analysis paused needs
-// both, or it would stay paused.
+// Promote sends `kubectl argo rollouts promote`: promote/promote.go:163 (v1.8.2). It clears the
+// pause conditions of a paused Rollout, and advances an unpaused canary by one step even if the
+// step is incomplete. After an inconclusive analysis it does both, or the Rollout would stay
+// paused.
 func (c Commands) Promote(ctx context.Context, ro *v1alpha1.Rollout) error {
 	var status map[string]any
 	next, steps := nextStep(ro)
@@ -55,15 +55,15 @@ func (c Commands) Promote(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.promote(ctx, ro, status, ro.Spec.Paused)
 }
 
-// inconclusive says whether the analysis of the current step told nothing:
+// analysisInconclusive reports whether the current step's analysis was inconclusive:
 // promote/promote.go:137 (v1.8.2).
 func inconclusive(ro *v1alpha1.Rollout) bool {
 	run := ro.Status.Canary.CurrentStepAnalysisRunStatus
 	return ro.Spec.Strategy.Canary != nil && run != nil && run.Status == v1alpha1.AnalysisPhaseInconclusive
 }
 
-// nextStep is the index after the current one, which is 0 where there is none yet; false
-// without steps: utils/replicaset/canary.go:452 (v1.8.2).
+// nextStep returns the next step index, treating an unset index as 0. ok is false if the Rollout
+// has no steps: utils/replicaset/canary.go:452 (v1.8.2).
 func nextStep(ro *v1alpha1.Rollout) (index int32, ok bool) {
 	if ro.Spec.Strategy.Canary == nil || len(ro.Spec.Strategy.Canary.Steps) == 0 {
 		return 0, false
@@ -96,8 +96,8 @@ func (c Commands) SkipAllSteps(ctx context.Context, ro *v1alpha1.Rollout) error 
 	return c.patchStatus(ctx, ro, map[string]any{"currentStepIndex": len(ro.Spec.Strategy.Canary.Steps)})
 }
 
-// PromoteFull sends `kubectl argo rollouts promote --full`. A Rollout that is fully
-// promoted already is at most unpaused: promote/promote.go:160 (v1.9.1).
+// PromoteFull sends `kubectl argo rollouts promote --full`. If the Rollout is already fully
+// promoted, it may only unpause it: promote/promote.go:160 (v1.9.1).
 func (c Commands) PromoteFull(ctx context.Context, ro *v1alpha1.Rollout) error {
 	var status map[string]any
 	if ro.Status.CurrentPodHash != ro.Status.StableRS {
@@ -106,8 +106,8 @@ func (c Commands) PromoteFull(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.promote(ctx, ro, status, ro.Spec.Paused && c.UnpauseOnFull)
 }
 
-// promote patches the status first and the spec after it, as the plugin does: a
-// controller that sees the Rollout unpaused sees it promoted too.
+// promote patches the status before the spec, as the plugin does, so that the controller never sees
+// the Rollout unpaused but not promoted.
 func (c Commands) promote(ctx context.Context, ro *v1alpha1.Rollout, status map[string]any, unpause bool) error {
 	if status != nil {
 		if err := c.patchStatus(ctx, ro, status); err != nil {

@@ -16,42 +16,42 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// Name of the component, of its process and of its log in recordings.
+// Name identifies the component, its process and its log in recordings.
 const Name = "argo-rollouts"
 
-// Namespace that the controller calls its own.
+// Namespace is the controller's own namespace.
 const Namespace = "argo-rollouts"
 
-// Config says which controller is started and how.
+// Config specifies how to run the controller as a local process.
 type Config struct {
 	Binary     string
 	Version    string
 	Kubeconfig string
 	LogDir     string
-	// Elect turns leader election on: of several controllers one works.
+	// LeaderElect enables leader election, so that only one of several controllers is active.
 	Elect bool
-	// Number tells the logs of several controllers apart; 0 and 1 are the first.
+	// Instance distinguishes the log files of several controllers. Both 0 and 1 mean the first.
 	Number int
-	// HealthPort and MetricsPort are free ports of the caller's choosing.
+	// HealthPort and MetricsPort are free ports chosen by the caller.
 	HealthPort, MetricsPort int
 	// OnLine receives each log line as it is written.
 	OnLine func(line string)
 	Clock  clock.Clock
-	// Detached: the controller outlives this program.
+	// Detached keeps the controller running after this program exits.
 	Detached bool
 }
 
 // Controller is a running controller process.
 type Controller struct {
 	Process *process.Process
-	// MetricsURL serves Prometheus text.
+	// MetricsURL is the controller's Prometheus endpoint.
 	MetricsURL string
 }
 
-// loopback are the addresses that a controller may have been made to listen on.
+// loopback lists the addresses that the controller may listen on, depending on how it was patched.
 var loopback = []string{"127.0.0.1", "[::1]"}
 
-// Start starts the controller and returns once /healthz answers on loopback.
+// Start starts the controller and waits until /healthz responds on loopback.
 func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller, error) {
 	p, err := sup.Start(ctx, process.Spec{
 		Name: Name, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()), OnLine: c.OnLine, Detached: c.Detached,
@@ -75,8 +75,8 @@ func (c Config) logName() string {
 	return fmt.Sprintf("%s-%d.log", Name, c.Number)
 }
 
-// args: leader election is off where one process is all there is; the log
-// is JSON so that its lines can be told apart from the client's.
+// args returns the controller's command line. Logs are JSON, which distinguishes the controller's
+// lines from client-go's.
 func (c Config) args() []string {
 	metrics := "--metricsport"
 	if semver.Compare(c.Version, "v1.9.0") >= 0 { // the old spelling is deprecated from 1.9 on
@@ -91,8 +91,8 @@ func (c Config) args() []string {
 // commonArgs are the same for processes and pods, and for every version.
 var commonArgs = []string{"--logformat", "json", "--loglevel", "info", "--qps", "200", "--burst", "400"}
 
-// awaitHealthy polls /healthz: the controller offers nothing that can be watched. It
-// returns the address that answered.
+// awaitHealthy polls /healthz, because the controller exposes nothing to watch. It returns the
+// address that responded.
 func awaitHealthy(ctx context.Context, c Config, p *process.Process) (host string, err error) {
 	client := &http.Client{Timeout: time.Second}
 	defer client.CloseIdleConnections()

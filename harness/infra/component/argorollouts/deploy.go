@@ -18,26 +18,26 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// DeployConfig says which controller runs in a cluster and how.
+// DeployConfig specifies how to run the controller as a Deployment.
 type DeployConfig struct {
 	REST *rest.Config
-	// Namespace that the controller runs in. It is made if there is none.
-	// Several controllers share a cluster if each has its own.
+	// Namespace is where the controller runs. It is created if missing. Controllers can share a
+	// cluster if each has its own namespace.
 	Namespace string
-	// Watch is the namespace, made if there is none, whose Rollouts the
-	// controller looks after. Empty: Namespace.
+	// WatchNamespace is the namespace whose Rollouts the controller reconciles. It is created if
+	// missing. Empty means Namespace.
 	Watch string
-	// Image is a reference that every node has. Its program must be unedited: the
-	// kubelet probes the pod's address (see toolchain.Request.Unedited), and its
-	// user must not be root (see User).
+	// Image must be present on every node and run as a non-root user (see User). Its binary must
+	// not be patched to listen on loopback, because the kubelet probes the pod's address (see
+	// toolchain.Request.SkipEdits).
 	Image string
-	// Assets is the directory with the manifests of the component's version.
+	// Assets is the directory with this version's manifests.
 	Assets string
-	// Version is the release, for messages.
+	// Version is the controller's version, used in messages.
 	Version string
-	// Args are further arguments of the controller.
+	// Args are additional controller arguments.
 	Args []string
-	// UpstreamProbes leaves the readiness probe at upstream's pace.
+	// UpstreamProbes keeps the readiness probe's upstream delay and period.
 	UpstreamProbes bool
 }
 
@@ -48,16 +48,16 @@ func (c DeployConfig) watches() string {
 	return c.Watch
 }
 
-// Deployed is a controller that runs in a cluster. It is done when its pod goes
-// away or its container restarts, unless that was asked for here.
+// DeployedController is an Argo Rollouts controller that runs in a pod. It is done when the pod is
+// deleted or its container restarts.
 type Deployed struct {
 	// Pod is the name of the controller's pod.
 	Pod string
-	// Log is the container whose log is the controller's.
+	// Log identifies the controller's container, for following its log.
 	Log incluster.Container
-	// Metrics serves Prometheus text, Health says ok.
+	// Metrics is the Prometheus endpoint and Health is /healthz.
 	Metrics, Health incluster.Endpoint
-	// Client is the one that was used for deploying.
+	// Client is the client that deployed the controller.
 	Client *incluster.Client
 
 	config  DeployConfig
@@ -65,9 +65,8 @@ type Deployed struct {
 	watch   *incluster.PodWatch
 }
 
-// Deploy runs the controller in a pod and returns once the pod is Ready and
-// leads. The CRDs must be there: see Install. If it fails, nothing of it is left
-// but the namespaces.
+// Deploy runs the controller in a pod and waits until the pod is Ready and is the leader. Call
+// Install first to create the CRDs. On failure Deploy removes everything except the namespaces.
 func Deploy(ctx context.Context, c DeployConfig) (*Deployed, error) {
 	client, err := incluster.New(c.REST)
 	if err != nil {
@@ -82,16 +81,16 @@ func Deploy(ctx context.Context, c DeployConfig) (*Deployed, error) {
 	return d, nil
 }
 
-// removeTime bounds the removal of what could not be deployed.
+// cleanupTimeout limits the clean-up after a failed Deploy.
 const removeTime = 30 * time.Second
 
-// Done is closed when the controller is no longer what it was.
+// Done returns a channel that is closed when the pod fails or is no longer watched.
 func (d *Deployed) Done() <-chan struct{} { return d.watch.Done() }
 
-// Err says what became of it, nil if that was asked for.
+// Err returns why the pod failed, or nil if the watch was stopped deliberately.
 func (d *Deployed) Err() error { return d.watch.Err() }
 
-// roll applies the manifests and waits until a pod of them is Ready and leads.
+// applyAndWait applies the manifests and waits until the new pod is Ready and is the leader.
 func (d *Deployed) roll(ctx context.Context) error {
 	var err error
 	if d.objects, err = d.config.manifests(); err != nil {
@@ -120,7 +119,7 @@ func (d *Deployed) roll(ctx context.Context) error {
 	return nil
 }
 
-// of fills in where the controller's pod can be reached.
+// setPod stores the pod's name and endpoints and starts watching it.
 func (d *Deployed) of(ctx context.Context, pod *corev1.Pod) {
 	ns := pod.Namespace
 	d.Pod = pod.Name
@@ -130,14 +129,12 @@ func (d *Deployed) of(ctx context.Context, pod *corev1.Pod) {
 	d.watch = d.Client.WatchPod(ctx, pod)
 }
 
-// Lock is the lease by which controllers agree who leads
-// (controller/controller.go:100, v1.8.2).
+// LeaseName is the name of the leader election Lease (controller/controller.go:100, v1.8.2).
 const Lock = "argo-rollouts-controller-lock"
 
-// awaitLead waits until the pod holds the lease. A Ready pod may still be
-// waiting for it: a controller does not give the lease back when it ends
-// (controller/controller.go:504, v1.8.2), so the next one has to wait until it
-// is 15 s old.
+// awaitLeadership waits until the pod holds the Lease, which can be well after it is Ready. A
+// controller does not release the Lease on exit (controller/controller.go:504, v1.8.2), so its
+// successor waits 15 s for it to expire.
 func (d *Deployed) awaitLead(ctx context.Context) error {
 	if slices.Contains(d.config.Args, "--leader-elect=false") {
 		return nil
@@ -149,7 +146,7 @@ func (d *Deployed) awaitLead(ctx context.Context) error {
 		if err == nil {
 			holder = ptr.Deref(lease.Spec.HolderIdentity, holder)
 		}
-		// The identity is <host name>_<random>, and the host name the pod's.
+		// The holder identity is <hostname>_<random>, and the hostname is the pod's name.
 		if strings.HasPrefix(holder, d.Pod+"_") {
 			return nil
 		}
@@ -165,14 +162,11 @@ func (d *Deployed) awaitLead(ctx context.Context) error {
 
 const leadPoll = 100 * time.Millisecond
 
-// Replace runs another version in the place of this one, as an upgrade does:
-// its CRDs are applied, then its manifests, and the Deployment rolls to a new
-// pod beside the old one. It returns the new controller once it leads; this one
-// is done, without an error. If it fails, the cluster is left as it is, with both
-// in it perhaps, for Remove of the old one.
+// Replace upgrades the controller in place. It applies the new CRDs and manifests and returns the
+// new controller once it is the leader. d is then done, without an error. On failure nothing is
+// rolled back and both pods may exist; call d.Remove to clean up.
 //
-// Namespaces are those of this one. Applying CRDs breaks open watches of their
-// resources.
+// The namespaces stay the same. Applying CRDs breaks open watches on their resources.
 func (d *Deployed) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*Deployed, error) {
 	c.REST, c.Namespace, c.Watch = d.config.REST, d.config.Namespace, d.config.Watch
 	next := &Deployed{Client: d.Client, config: c}
@@ -186,8 +180,8 @@ func (d *Deployed) Replace(ctx context.Context, c DeployConfig, opts ...InstallO
 	return next, nil
 }
 
-// Release ends the watch over the pod and leaves the controller where it is, in
-// a cluster that is about to go.
+// StopWatching stops watching the pod and leaves the controller running. Call it before deleting
+// the cluster.
 func (d *Deployed) Release() {
 	if d.watch != nil {
 		d.watch.Stop()
@@ -204,7 +198,7 @@ func (d *Deployed) Remove(ctx context.Context) error {
 	if err := d.Client.AwaitNoPods(ctx, d.config.Namespace, "app.kubernetes.io/name="+deployment); err != nil {
 		return fmt.Errorf("removing the Argo Rollouts controller: %w", err)
 	}
-	// Who deploys the next one here must not wait for this one's lease.
+	// Delete the Lease so that the next controller does not wait for it to expire.
 	err := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace).Delete(ctx, Lock, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("deleting lease %s: %w", Lock, err)

@@ -18,14 +18,15 @@ type InstallOption func(*installOptions)
 
 type installOptions struct{ istio bool }
 
-// WithoutIstio leaves Istio's CRDs to Istio, which brings its own.
+// WithoutIstio skips Istio's CRDs, for clusters where Istio installs them itself.
 func WithoutIstio() InstallOption { return func(o *installOptions) { o.istio = false } }
 
-// Install applies the CRDs of the controller's own version and those of Istio
-// that its module ships, and waits until each is established. Own versions,
-// because CRDs prune unknown fields; server-side, because those of 1.10 are
-// larger than the annotation that client-side apply needs. Istio's first,
-// because a controller that finds none looks again after ten minutes only.
+// Install applies the CRDs of this controller version, and the Istio CRDs in its module, and waits
+// until they are established.
+//
+// The CRDs must match the version, because the API server prunes unknown fields. They are applied
+// server-side, because those of v1.10 exceed the annotation size limit of client-side apply.
+// Istio's must exist before the controller starts, because it rechecks only every ten minutes.
 func Install(ctx context.Context, config *rest.Config, assets string, opts ...InstallOption) error {
 	client, err := incluster.New(config)
 	if err != nil {
@@ -48,7 +49,7 @@ func Install(ctx context.Context, config *rest.Config, assets string, opts ...In
 	return group.Wait()
 }
 
-// crdsOf reads the CRDs of the controller, and those of Istio if wanted.
+// loadCRDs reads the controller's CRDs, and Istio's if istio is true.
 func crdsOf(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 	files, err := filepath.Glob(filepath.Join(assets, "manifests", "crds", "*.yaml"))
 	if err != nil || len(files) == 0 {
@@ -68,8 +69,9 @@ func crdsOf(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 	return objects, nil
 }
 
-// undescribe takes out of a schema what only `kubectl explain` reads: two thirds of the 3 MB of
-// v1.10, which the API server goes through many times. A field of that name is a schema, no text.
+// stripDescriptions removes the descriptions from a CRD schema. Only `kubectl explain` reads them,
+// and they are two thirds of the 3 MB that the API server processes repeatedly for v1.10. A
+// property named "description" is not a string, so it is kept.
 func undescribe(node any) {
 	switch node := node.(type) {
 	case map[string]any:
@@ -86,8 +88,8 @@ func undescribe(node any) {
 	}
 }
 
-// wanted leaves out what no controller under test looks at: of Istio's CRDs,
-// Rollouts lists the two that carry routing (utils/istio/istio.go, v1.8.2).
+// isNeededCRD reports whether the controller uses a CRD. Of Istio's, it lists only VirtualServices
+// and DestinationRules (utils/istio/istio.go, v1.8.2).
 func wanted(crd *unstructured.Unstructured) bool {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")

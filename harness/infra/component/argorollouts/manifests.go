@@ -14,15 +14,15 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// User is the number of the image's user. The Deployment insists on one that is
-// not root; this is upstream's (Dockerfile, v1.8.2).
+// User is the UID for the controller's image, the same as upstream's (Dockerfile, v1.8.2). The
+// Deployment requires a non-root user.
 const User = "999"
 
 // Container is the name of the controller's container.
 const Container = "argo-rollouts"
 
-// MetricsPort and HealthPort are the container's
-// (controller/controller.go, DefaultMetricsPort and DefaultHealthzPort, v1.8.2).
+// MetricsPort and HealthPort are the container's ports (controller/controller.go,
+// DefaultMetricsPort and DefaultHealthzPort, v1.8.2).
 const (
 	MetricsPort = 8090
 	HealthPort  = 8080
@@ -31,9 +31,9 @@ const (
 // deployment is the name of the Deployment in every version's manifests.
 const deployment = "argo-rollouts"
 
-// manifests are the objects of the version's own namespaced install
-// (manifests/namespace-install.yaml), made ours. The controller looks after
-// the namespace it is in, or after another one, which then needs its rights too.
+// manifests returns the objects of manifests/namespace-install.yaml, patched for this
+// configuration. If the controller watches another namespace, its Role and RoleBinding are copied
+// there.
 func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
 	file := filepath.Join(c.Assets, "manifests", "namespace-install.yaml")
 	objects, err := incluster.ReadManifests(file)
@@ -45,7 +45,7 @@ func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
 	for _, o := range objects {
 		switch o.GetKind() {
 		case "ClusterRole":
-			// For the cluster's users. They are shared, and no controller needs them.
+			// These roles are for the cluster's users. The controller does not need them.
 			continue
 		case "Deployment":
 			found = true
@@ -70,7 +70,7 @@ func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
 	return out, nil
 }
 
-// patch changes an object as its own type.
+// patch converts o to type T, calls change, and stores the result in o.
 func patch[T any](o *unstructured.Unstructured, change func(*T) error) error {
 	var typed T
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &typed, true); err != nil {
@@ -83,13 +83,12 @@ func patch[T any](o *unstructured.Unstructured, change func(*T) error) error {
 	if err != nil {
 		return err
 	}
-	delete(content, "status") // is not ours to apply
+	delete(content, "status") // status must not be applied
 	o.Object = content
 	return nil
 }
 
-// patchDeployment puts in our image, which is in the nodes already, and our
-// arguments.
+// patchDeployment sets the preloaded image and adds the configured arguments.
 func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	containers := d.Spec.Template.Spec.Containers
 	i := slices.IndexFunc(containers, func(x corev1.Container) bool { return x.Name == Container })
@@ -99,16 +98,16 @@ func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	container := &containers[i]
 	container.Image, container.ImagePullPolicy = c.Image, corev1.PullNever
 	container.Args = append(container.Args, c.podArgs()...)
-	// Upstream's first look comes ten seconds after the start. Nothing but this
-	// program's waiting depends on it, and 1.9 and later have no such probe.
+	// Upstream delays the first probe by ten seconds, which only slows down Deploy. v1.9 and later
+	// have no such probe.
 	if p := container.ReadinessProbe; p != nil && !c.UpstreamProbes {
 		p.InitialDelaySeconds, p.PeriodSeconds = 0, 1
 	}
 	return nil
 }
 
-// podArgs come after those of the manifests, which make the controller keep to
-// one namespace.
+// podArgs returns the arguments to append to the manifest's, which already restrict the controller
+// to one namespace.
 func (c DeployConfig) podArgs() []string {
 	args := slices.Clone(commonArgs)
 	if c.watches() != c.Namespace {
@@ -117,8 +116,7 @@ func (c DeployConfig) podArgs() []string {
 	return append(args, c.Args...)
 }
 
-// patchBinding names the namespace of the service account, which `kubectl apply
-// -n` would leave to the reader to add.
+// patchBinding sets the namespace of ServiceAccount subjects, which the upstream manifest omits.
 func (c DeployConfig) patchBinding(b *rbacv1.RoleBinding) error {
 	for i := range b.Subjects {
 		if b.Subjects[i].Kind == rbacv1.ServiceAccountKind {

@@ -1,5 +1,4 @@
-// Package componenttest gives tests a real cluster, and images of components in
-// it.
+// Package componenttest creates kind clusters for tests and loads component images into them.
 package componenttest
 
 import (
@@ -14,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
-// Cluster makes a kind cluster that goes with the test. It skips the test where
-// real clusters are not wanted: they take half a minute each.
+// NewCluster creates a kind cluster that is removed when the test ends. It skips the test unless
+// kind tests are enabled, because each cluster takes half a minute.
 func Cluster(t *testing.T, workers int) *kind.Cluster {
 	t.Helper()
 	tier.Kind(t)
@@ -37,13 +36,13 @@ func progress(t *testing.T) func(string) {
 	return func(step string) { t.Log(time.Now().Format("05.0"), step) }
 }
 
-// Image is a component that the nodes of a cluster have an image of.
+// Image is a component image that has been loaded into a cluster's nodes.
 type Image struct {
 	Ref      string
 	Artifact toolchain.Artifact
 }
 
-// Load puts an image of a component into the nodes.
+// LoadImage builds a component's image and loads it into every node.
 func Load(t *testing.T, c *kind.Cluster, req toolchain.Request, user string) Image {
 	t.Helper()
 	b := &toolchain.Builder{}

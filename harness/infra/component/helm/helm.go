@@ -1,7 +1,7 @@
-// Package helm makes Helm releases of charts, which `helm list`, `helm upgrade` and
-// `helm uninstall` take for their own. Helm's libraries load, render and sort;
-// objects are applied by package incluster. Helm's own actions (pkg/action) would
-// do that too, but link SQL drivers, a WASM runtime and an OCI client.
+// Package helm installs charts as releases that `helm list`, `helm upgrade` and `helm uninstall`
+// can manage. Helm's libraries load and render the charts, and package incluster applies the
+// objects. Helm's pkg/action is avoided because it links SQL drivers, a WASM runtime and an OCI
+// client.
 package helm
 
 import (
@@ -22,21 +22,20 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// Releases are those of one namespace. Nothing of the user's Helm is read: neither
-// settings nor kubeconfig.
+// Releases manages the Helm releases of one namespace. It ignores the user's Helm settings and
+// kubeconfig.
 type Releases struct {
 	client    *incluster.Client
 	namespace string
 	engine    engine.Engine
 }
 
-// In is what is released in a namespace of a cluster. The configuration is for
-// charts that look objects up.
+// NewReleases returns a Releases for namespace. config is used by charts that call lookup.
 func In(namespace string, client *incluster.Client, config *rest.Config) *Releases {
 	return &Releases{client: client, namespace: namespace, engine: engine.New(config)}
 }
 
-// MustBeFree refuses names that are in use, by whomever.
+// CheckNamesUnused returns an error if a release with any of the names exists.
 func (h *Releases) MustBeFree(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		all, err := h.history(ctx, name)
@@ -50,16 +49,16 @@ func (h *Releases) MustBeFree(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// Install makes the first revision of a release. It does not wait for what it
-// applied. Objects that somebody else applied are taken over.
+// Install creates the first revision of a release, without waiting for readiness. It takes
+// ownership of objects that already exist.
 func (h *Releases) Install(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
 	r := h.revision(name, c, values)
 	r.Version, r.Info.FirstDeployed, r.Info.Status = 1, r.Info.LastDeployed, common.StatusPendingInstall
 	return failed(ctx, name, h.deploy(ctx, r, nil))
 }
 
-// Upgrade makes the next revision of a release, and removes what only the one
-// before had. Values are not taken from it.
+// Upgrade creates the next revision of a release and deletes objects that are no longer in it. It
+// does not reuse the previous values.
 func (h *Releases) Upgrade(ctx context.Context, name string, c *chart.Chart, values map[string]any) error {
 	all, err := h.history(ctx, name)
 	if err != nil {
@@ -89,8 +88,8 @@ func (h *Releases) revision(name string, c *chart.Chart, values map[string]any) 
 	}
 }
 
-// deploy renders a revision and puts it in the place of the one before, if any. It
-// is on record before anything is applied, as with Helm.
+// deploy renders revision r and replaces before, which may be nil. Like Helm, it stores the
+// revision before applying anything.
 func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error {
 	able, err := h.capabilities(ctx)
 	if err != nil {
@@ -115,7 +114,7 @@ func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error
 	return errors.Join(h.update(ctx, before), h.update(ctx, r))
 }
 
-// replace applies what a revision has, and deletes what only the one before had.
+// replace applies the objects of r and deletes those that only before has.
 func (h *Releases) replace(ctx context.Context, r, before *release.Release) error {
 	objects, err := h.objects(r)
 	if err != nil {
@@ -133,8 +132,8 @@ func (h *Releases) replace(ctx context.Context, r, before *release.Release) erro
 	})...)
 }
 
-// Uninstall deletes a release's objects, but for those that its chart keeps, and its
-// record. What is not installed is fine.
+// Uninstall deletes a release's history and its objects, except those with the keep resource
+// policy. A missing release is not an error.
 func (h *Releases) Uninstall(ctx context.Context, name string) error {
 	all, err := h.history(ctx, name)
 	if err != nil || len(all) == 0 {
@@ -150,7 +149,7 @@ func (h *Releases) Uninstall(ctx context.Context, name string) error {
 	return failed(ctx, name, h.forget(ctx, all))
 }
 
-// objects are those of a revision, marked as its own (setMetadataVisitor,
+// objects returns a revision's objects with Helm's ownership metadata (setMetadataVisitor,
 // pkg/action/validate.go, v4.3.0).
 func (h *Releases) objects(r *release.Release) ([]*unstructured.Unstructured, error) {
 	out, err := incluster.DecodeManifests(strings.NewReader(r.Manifest))
@@ -169,18 +168,18 @@ func with(in map[string]string, key, value string) map[string]string {
 	return in
 }
 
-// kept says whether an object outlives its release (pkg/kube/resource_policy.go).
+// hasKeepPolicy reports whether Helm keeps an object on uninstall (pkg/kube/resource_policy.go).
 func kept(o *unstructured.Unstructured) bool {
 	return o.GetAnnotations()["helm.sh/resource-policy"] == "keep"
 }
 
-// same says whether two states are of one object: its version may have changed.
+// sameObject reports whether a and b identify the same object, ignoring the API version.
 func same(a, b *unstructured.Unstructured) bool {
 	return a.GroupVersionKind().GroupKind() == b.GroupVersionKind().GroupKind() && a.GetNamespace() == b.GetNamespace() && a.GetName() == b.GetName()
 }
 
-// failed names the release, in one line: errors of templates have several. It
-// prefers the reason for which a context ended to what followed from it.
+// releaseError adds the release name to err and joins multi-line template errors into one line. If
+// ctx has ended, it returns the cause instead.
 func failed(ctx context.Context, name string, err error) error {
 	if err == nil {
 		return nil

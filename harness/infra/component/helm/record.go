@@ -31,7 +31,7 @@ func (h *Releases) secrets() typedv1.SecretInterface {
 	return h.client.Kube.CoreV1().Secrets(h.namespace)
 }
 
-// history lists a release's revisions, the latest last.
+// history returns a release's revisions, oldest first.
 func (h *Releases) history(ctx context.Context, name string) ([]*release.Release, error) {
 	of := labels.Set{"owner": "helm", "name": name}
 	list, err := h.secrets().List(ctx, metav1.ListOptions{LabelSelector: of.String()})
@@ -67,7 +67,7 @@ func (h *Releases) update(ctx context.Context, r *release.Release) error {
 	return err
 }
 
-// forget deletes the record of revisions.
+// deleteHistory deletes the Secrets that store the revisions.
 func (h *Releases) forget(ctx context.Context, all []*release.Release) error {
 	for _, r := range all {
 		if err := h.secrets().Delete(ctx, secretName(r), metav1.DeleteOptions{}); err != nil {
@@ -81,7 +81,8 @@ func secretName(r *release.Release) string {
 	return fmt.Sprintf("sh.helm.release.v1.%s.v%d", r.Name, r.Version)
 }
 
-// secret has the time of writing in a label. Labels that a user gave stay.
+// secret returns the Secret that stores r. The label named by written holds the current time.
+// User-defined labels are kept.
 func secret(r *release.Release, written string) (*corev1.Secret, error) {
 	data, err := encode(r)
 	if err != nil {

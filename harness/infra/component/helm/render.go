@@ -17,8 +17,8 @@ import (
 
 const notes = "NOTES.txt"
 
-// Render makes a revision's manifest of its chart and values, to the letter what
-// Helm makes of them (renderResources, pkg/action/action.go, v4.3.0).
+// Render sets r.Manifest from the chart and values, exactly as Helm does (renderResources,
+// pkg/action/action.go, v4.3.0).
 func Render(ctx context.Context, e engine.Engine, able *common.Capabilities, r *release.Release) error {
 	if err := chartutil.ProcessDependencies(r.Chart, r.Config); err != nil {
 		return err
@@ -57,7 +57,8 @@ func Render(ctx context.Context, e engine.Engine, able *common.Capabilities, r *
 	return nil
 }
 
-// capabilities are what charts can ask of a cluster (getCapabilities, ibid.).
+// capabilities returns the cluster's .Capabilities for chart templates (getCapabilities,
+// pkg/action/action.go, v4.3.0).
 func (h *Releases) capabilities(ctx context.Context) (*common.Capabilities, error) {
 	d := h.client.Kube.Discovery()
 	version, err := d.ServerVersionWithContext(ctx)
@@ -65,7 +66,7 @@ func (h *Releases) capabilities(ctx context.Context) (*common.Capabilities, erro
 		return nil, err
 	}
 	groups, resources, err := d.ServerGroupsAndResourcesWithContext(ctx)
-	if err != nil && !discovery.IsGroupDiscoveryFailedError(err) { // of others' API servers, which may be down
+	if err != nil && !discovery.IsGroupDiscoveryFailedError(err) { // aggregated API servers may be down
 		return nil, err
 	}
 	var served common.VersionSet

@@ -68,8 +68,8 @@ func (c *Client) Apply(ctx context.Context, objects ...*unstructured.Unstructure
 	return nil
 }
 
-// Delete deletes objects, the last one first, with all that they own. What is
-// not there is fine.
+// Delete deletes objects in reverse order, with background cascading deletion. A missing object is
+// not an error.
 func (c *Client) Delete(ctx context.Context, objects ...*unstructured.Unstructured) error {
 	background := metav1.DeletePropagationBackground
 	var errs []error
@@ -105,7 +105,7 @@ func nameOf(o *unstructured.Unstructured) string {
 	return o.GetKind() + " " + o.GetNamespace() + "/" + o.GetName()
 }
 
-// ended prefers the reason for which a context ended to what followed from it.
+// preferCause replaces a non-nil err with the context's cause if ctx has ended.
 func ended(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -113,7 +113,7 @@ func ended(ctx context.Context, err error) error {
 	return err
 }
 
-// EnsureNamespace makes a namespace if there is none of that name.
+// EnsureNamespace creates a namespace if it does not exist.
 func (c *Client) EnsureNamespace(ctx context.Context, name string) error {
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	_, err := c.Kube.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{FieldManager: FieldManager})
@@ -127,7 +127,7 @@ var crds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "
 
 // ApplyCRD applies a CRD and waits until it is established.
 func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) error {
-	// Not through the mapper: CRDs are applied many at once, before all else.
+	// Bypass the REST mapper, because many CRDs are applied concurrently before anything else.
 	options := metav1.ApplyOptions{FieldManager: FieldManager, Force: true}
 	if _, err := c.Dynamic.Resource(crds).Apply(ctx, crd.GetName(), crd, options); err != nil {
 		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), ended(ctx, err))
@@ -135,8 +135,8 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 	return c.AwaitEstablished(ctx, crd.GetName())
 }
 
-// AwaitEstablished waits until the API server serves the resources of a CRD. It watches: a CRD
-// can have half a megabyte, and asking for it again and again keeps the server from its work.
+// AwaitEstablished waits until a CRD is established. It uses a watch, because polling a CRD of up
+// to 500 KB slows down the API server.
 func (c *Client) AwaitEstablished(ctx context.Context, crd string) error {
 	for !c.seesEstablished(ctx, crd) {
 		if cause := sleep(ctx, poll); cause != nil {
@@ -168,10 +168,10 @@ func established(o *unstructured.Unstructured) bool {
 	})
 }
 
-// poll is the time between two looks at what takes seconds.
+// pollInterval is how often conditions that take seconds are checked.
 const poll = 200 * time.Millisecond
 
-// sleep waits, or returns the reason for which ctx ended.
+// sleep waits for d. If ctx ends first, it returns the cause.
 func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
@@ -181,5 +181,5 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// sameObject says whether a pod is the one of that name that there was before.
+// sameObject reports whether pod has the given UID. An empty UID matches any pod.
 func sameObject(pod *corev1.Pod, uid types.UID) bool { return uid == "" || pod.UID == uid }

@@ -14,16 +14,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ErrHopeless: waiting longer would not help.
+// ErrCannotBecomeReady means that a pod has a permanent error, so waiting will not help.
 var ErrHopeless = errors.New("it cannot become ready")
 
-// hopeless are the reasons of waiting containers that do not go away by
-// themselves (kubelet/images/types.go, kubelet/container/sync_result.go, v1.37.2).
+// permanentWaitReasons are container waiting reasons that do not resolve by themselves
+// (kubelet/images/types.go, kubelet/container/sync_result.go, v1.37.2).
 var hopeless = []string{"ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError"}
 
-// AwaitDeployment waits until all pods of a Deployment are of its latest
-// template and available, and none of an earlier one is left, and returns the
-// pods by name. Ending without that, the error says what was wrong with them.
+// AwaitDeployment waits until a Deployment is fully rolled out and returns its pods, sorted by
+// name. If that fails, the error explains why the pods are not ready.
 func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([]corev1.Pod, error) {
 	for {
 		v, err := c.look(ctx, namespace, name)
@@ -39,14 +38,14 @@ func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([
 	}
 }
 
-// RolledOut says whether all pods of a Deployment are of its latest template and
-// available, and as many as it wants, by its status.
+// RolledOut reports whether a Deployment's status shows exactly the desired number of replicas, all
+// updated and available.
 func (c *Client) RolledOut(ctx context.Context, namespace, name string) (bool, error) {
 	d, err := c.Kube.AppsV1().Deployments(namespace).Get(ctx, name, metav1.GetOptions{})
 	return err == nil && rolledOut(d), err
 }
 
-// NodeOf is the node of a pod, once it has one.
+// NodeOf waits until a pod is scheduled and returns its node's name.
 func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
 	for {
 		p, err := c.Kube.CoreV1().Pods(pod.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
@@ -59,7 +58,7 @@ func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
 	}
 }
 
-// AwaitNoPods waits until no pod has the labels.
+// AwaitNoPods waits until no pod matches selector.
 func (c *Client) AwaitNoPods(ctx context.Context, namespace, selector string) error {
 	for {
 		list, err := c.Kube.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: selector})
@@ -75,15 +74,14 @@ func (c *Client) AwaitNoPods(ctx context.Context, namespace, selector string) er
 	}
 }
 
-// view is a Deployment and those of its pods that are of its latest template, by
-// name, without those on their way out.
+// deploymentView holds a Deployment and the non-terminating pods of its latest revision, sorted by
+// name.
 type view struct {
 	deployment *appsv1.Deployment
 	latest     []corev1.Pod
 }
 
-// revision is the annotation of a Deployment and of its ReplicaSets by which the
-// latest one is known.
+// revision is the annotation that links a Deployment to its latest ReplicaSet.
 const revision = "deployment.kubernetes.io/revision"
 
 func (c *Client) look(ctx context.Context, namespace, name string) (view, error) {
@@ -103,9 +101,9 @@ func (c *Client) look(ctx context.Context, namespace, name string) (view, error)
 	return view{d, latestOf(d, sets.Items, pods.Items)}, nil
 }
 
-// latestOf finds the pods of a Deployment's latest template. A Deployment that
-// was made again has pods of its predecessor about it for a while, and one whose
-// change was not seen yet has no latest ones.
+// latestPods returns the pods of a Deployment's latest revision. It ignores pods of an earlier
+// Deployment with the same name, and returns nil until the controller has observed the current
+// generation.
 func latestOf(d *appsv1.Deployment, sets []appsv1.ReplicaSet, pods []corev1.Pod) []corev1.Pod {
 	i := slices.IndexFunc(sets, func(s appsv1.ReplicaSet) bool {
 		return metav1.IsControlledBy(&s, d) && s.Annotations[revision] == d.Annotations[revision]
@@ -140,11 +138,10 @@ func isHopeless(pod corev1.Pod) bool {
 	})
 }
 
-// explainTime is how long finding out why may take.
+// explainTimeout limits the requests that collect details for an error.
 const explainTime = 5 * time.Second
 
-// explain adds to an error what is wrong with a Deployment. The context may
-// have ended.
+// explain adds to err why a Deployment is not ready. It works even after ctx has ended.
 func (c *Client) explain(ctx context.Context, err error, namespace, name string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), explainTime)
 	defer cancel()
@@ -160,13 +157,13 @@ func (c *Client) explain(ctx context.Context, err error, namespace, name string)
 			said = append(said, cond.Message)
 		}
 	}
-	if i := slices.IndexFunc(v.latest, notReady); i >= 0 { // others have the same template
+	if i := slices.IndexFunc(v.latest, notReady); i >= 0 { // one pod is enough; all share the template
 		said = append(said, c.whyNotReady(ctx, &v.latest[i]))
 	}
 	return fmt.Errorf("%w: deployment %s/%s: %s", err, namespace, name, strings.Join(said, "; "))
 }
 
-// whyNotReady says what a pod's status, warnings and log say, in one line.
+// whyNotReady summarizes a pod's status, last warning event and log in one line.
 func (c *Client) whyNotReady(ctx context.Context, pod *corev1.Pod) string {
 	said := []string{"pod " + pod.Name + " is " + string(pod.Status.Phase)}
 	for _, cond := range pod.Status.Conditions {
@@ -189,7 +186,7 @@ func (c *Client) whyNotReady(ctx context.Context, pod *corev1.Pod) string {
 	return strings.Join(said, ", ")
 }
 
-// containerState is a container's state in words.
+// containerState describes a container's state for an error message.
 func containerState(s *corev1.ContainerStatus) string {
 	out := "container " + s.Name
 	switch {
@@ -214,7 +211,7 @@ func containerState(s *corev1.ContainerStatus) string {
 	return out
 }
 
-// ending says how a container ended.
+// describeTermination describes a container's exit code or signal.
 func ending(t *corev1.ContainerStateTerminated) string {
 	how := fmt.Sprintf("ended with exit code %d", t.ExitCode)
 	if t.Signal != 0 {
@@ -227,19 +224,18 @@ func ending(t *corev1.ContainerStateTerminated) string {
 }
 
 const (
-	// tailLines is how much of a log's end goes into an error.
+	// tailLines is the number of final log lines quoted in an error.
 	tailLines = 3
-	// readLines is how much is looked through for the line that says what went wrong: a
-	// program that prints its usage says it before that, or after, as its standard
-	// output and its standard error happen to be joined.
+	// readLines is the number of log lines searched for an error line. A program that prints its
+	// usage can print the error before or after it, depending on how stdout and stderr interleave.
 	readLines = 120
 )
 
-// wrong begins a line that says what went wrong.
+// errorLine matches a log line that reports an error.
 var wrong = regexp.MustCompile(`(?i)^(error|fatal|panic)\b|\blevel="?(error|fatal)`)
 
-// telling are the last lines of a log, in one, and before them the last line that
-// says what went wrong if it is not among them.
+// logExcerpt joins the last lines of a log into one. It prepends the last error line if that is not
+// among them.
 func telling(log string) string {
 	lines := strings.FieldsFunc(log, func(r rune) bool { return r == '\n' || r == '\r' })
 	end := lines[max(0, len(lines)-tailLines):]
@@ -255,8 +251,8 @@ func telling(log string) string {
 	return oneLine(strings.Join(end, "\n"))
 }
 
-// lastLines are the telling lines of a container's log, or of the run before if it
-// has none, "" if there are none.
+// lastLines returns an excerpt of a container's current or previous log. If that log is empty, it
+// tries the other one.
 func (c *Client) lastLines(ctx context.Context, of Container, previous bool) string {
 	tail := int64(readLines)
 	for _, previous := range []bool{previous, !previous} {
@@ -270,11 +266,10 @@ func (c *Client) lastLines(ctx context.Context, of Container, previous bool) str
 	return ""
 }
 
-// noLog is what the kubelet answers, as if it were the log, of a container that
-// it has removed already.
+// noLog starts the message that the kubelet returns in place of a removed container's log.
 const noLog = "unable to retrieve container logs for"
 
-// lastWarning is the message of the last warning about a pod.
+// lastWarning returns the reason and message of a pod's latest Warning event.
 func (c *Client) lastWarning(ctx context.Context, pod *corev1.Pod) string {
 	list, err := c.Kube.CoreV1().Events(pod.Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: "involvedObject.uid=" + string(pod.UID) + ",type=" + corev1.EventTypeWarning,
@@ -286,7 +281,7 @@ func (c *Client) lastWarning(ctx context.Context, pod *corev1.Pod) string {
 	return last.Reason + ": " + oneLine(last.Message)
 }
 
-// maxLine bounds what others say within an error of ours.
+// maxLine is the maximum length in bytes of text quoted in an error.
 const maxLine = 600
 
 // oneLine joins lines, and keeps the end if they are long.

@@ -1,6 +1,6 @@
-// Package incluster puts programs into a cluster as pods, and follows what
-// becomes of them: it applies manifests, waits for Deployments, reads logs
-// without losing a line, watches pods, and reaches their ports.
+// Package incluster runs and observes workloads in a cluster. It applies manifests, waits for
+// Deployments, follows logs without losing lines, watches pods, and proxies requests to their
+// ports.
 package incluster
 
 import (
@@ -17,11 +17,10 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// FieldManager owns what Reckon applies.
+// FieldManager is Reckon's field manager name for server-side apply.
 const FieldManager = "reckon"
 
-// Client is what the package needs of a cluster. It is safe for use by several
-// goroutines.
+// Client bundles the typed, dynamic and HTTP clients for a cluster. It is safe for concurrent use.
 type Client struct {
 	Kube    clientset.Interface
 	Dynamic dynamic.Interface
@@ -30,9 +29,8 @@ type Client struct {
 	mapper meta.RESTMapper
 }
 
-// New makes a client of a copy of the configuration. Rate limits are off:
-// setting up must not be slower than the cluster. So are the API server's
-// warnings, which client-go would print.
+// New returns a Client for a copy of config. It disables client-side rate limiting, which would
+// slow down setup, and API server warnings, which client-go would print.
 func New(config *rest.Config) (*Client, error) {
 	config = rest.CopyConfig(config)
 	config.QPS = -1
@@ -53,34 +51,34 @@ func New(config *rest.Config) (*Client, error) {
 	return &Client{Kube: kube, Dynamic: dyn, http: hc, mapper: mapper}, nil
 }
 
-// Endpoint is a page of a pod, through the API server: the network of the pods
-// need not be reachable from here.
+// Endpoint is an HTTP URL with a client for it. Pod endpoints use the API server's proxy, so the
+// pod network need not be reachable.
 type Endpoint struct {
 	URL string
-	// HTTP has the rights of the cluster's configuration.
+	// HTTP carries the cluster's credentials.
 	HTTP *http.Client
 }
 
-// Endpoint is a path on an HTTP port of a pod.
+// Endpoint returns the endpoint for a path on a pod's HTTP port.
 func (c *Client) Endpoint(namespace, pod string, port int, path string) Endpoint {
 	url := c.Kube.CoreV1().RESTClient().Get().Namespace(namespace).Resource("pods").
 		Name(pod + ":" + strconv.Itoa(port)).SubResource("proxy").Suffix(path).URL()
 	return Endpoint{URL: url.String(), HTTP: c.http}
 }
 
-// NodeEndpoint is a path of a node's kubelet.
+// NodeEndpoint returns the endpoint for a path on a node's kubelet.
 func (c *Client) NodeEndpoint(node, path string) Endpoint {
 	url := c.Kube.CoreV1().RESTClient().Get().Resource("nodes").Name(node).SubResource("proxy").Suffix(path).URL()
 	return Endpoint{URL: url.String(), HTTP: c.http}
 }
 
-// Container is one container of a pod.
+// Container identifies one container of a pod.
 type Container struct{ Namespace, Pod, Name string }
 
 func (c Container) String() string { return "container " + c.Name + " of pod " + c.Pod }
 
-// statusOf is the status of a container, an init container included, nil if the
-// kubelet has not reported it.
+// statusOf returns the status of a container or init container, or nil if the kubelet has not
+// reported it.
 func statusOf(pod *corev1.Pod, name string) *corev1.ContainerStatus {
 	for _, list := range [][]corev1.ContainerStatus{pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses} {
 		for i := range list {

@@ -15,30 +15,25 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ErrLogIncomplete: lines of a log may be missing.
+// ErrLogIncomplete means that FollowLog may have missed lines.
 var ErrLogIncomplete = errors.New("lines of the log may be missing")
 
 const (
-	// overlap is how far a resumed read reaches back. Lines of the two streams
-	// of a container are written by two goroutines of the runtime, so that the
-	// times of neighbours may be out of order by a little.
+	// overlap is how far back a resumed read starts. The runtime writes stdout and stderr from
+	// separate goroutines, so adjacent timestamps can be slightly out of order.
 	overlap = 5 * time.Second
-	// sweepTime is how long reading the rest of a log may take.
+	// finalReadTimeout limits reading the remainder of a log.
 	sweepTime = 5 * time.Second
 )
 
-// FollowLog hands each line of a container's log to onLine, in order, those
-// written before it began included, until the container ends or ctx does. It
-// returns nil when every line up to there was handed over, ErrLogIncomplete
-// (with the reason) when it cannot be sure, and an error when there is no such
-// container. It follows the container that it finds running, or waits for one
-// to start; one that starts after that has ended is another log.
+// FollowLog calls onLine for each line of a container's log, from the beginning and in order, until
+// the container exits or ctx ends. It waits for the container to start and does not follow
+// restarts. It returns nil if every line was delivered, ErrLogIncomplete if that is uncertain, and
+// another error if the container does not exist.
 //
-// A stream can break without a sign: the API server ends it in the same way
-// when the container is gone and when the kubelet is. So the end of a stream
-// never counts as the end of the log: the pod's status does. Each further read
-// begins before the last line and must repeat what was handed over already,
-// line for line; a file that was rotated meanwhile does not.
+// A log stream ends the same way whether the container exited or the kubelet became unreachable, so
+// only the pod's status marks the end of the log. Each resumed read overlaps the previous one and
+// must repeat the same lines, which detects log rotation.
 func (c *Client) FollowLog(ctx context.Context, of Container, onLine func(line string)) error {
 	f := &follower{client: c, of: of, onLine: onLine}
 	if err := f.start(ctx); err != nil {
@@ -49,7 +44,7 @@ func (c *Client) FollowLog(ctx context.Context, of Container, onLine func(line s
 		if errors.Is(streamErr, ErrLogIncomplete) || apierrors.IsForbidden(streamErr) || apierrors.IsUnauthorized(streamErr) {
 			return streamErr
 		}
-		if ctx.Err() != nil { // what was written until now
+		if ctx.Err() != nil { // deliver the lines written so far
 			return f.sweep(ctx, false)
 		}
 		switch state, err := f.state(ctx); {
@@ -71,10 +66,10 @@ type follower struct {
 	onLine func(string)
 
 	uid types.UID
-	id  string // of the container, by its runtime
+	id  string // the runtime's container ID
 
-	last   time.Time // the latest time of a line
-	recent []entry   // lines handed over, from overlap before last on
+	last   time.Time // latest timestamp read
+	recent []entry   // delivered lines, covering at least overlap before last
 }
 
 // entry is a line of a log with the time at which the runtime wrote it.
@@ -83,18 +78,17 @@ type entry struct {
 	line string
 }
 
-// instance is what became of the run of a container that is followed.
+// runState is the state of the container run whose log is followed.
 type instance int
 
 const (
 	running       instance = iota
-	endedCurrent           // and its log is still the container's current one
-	endedPrevious          // and its log is the container's previous one
+	endedCurrent           // exited; its log is the container's current log
+	endedPrevious          // exited; its log is the container's previous log
 	starting
 )
 
-// start finds the run of the container to follow, and waits for one if there is
-// none yet. A context that ends meanwhile found no line to lose.
+// start waits until the container has started and stores its ID.
 func (f *follower) start(ctx context.Context) error {
 	for {
 		pod, err := f.pod(ctx)
@@ -132,7 +126,7 @@ func (f *follower) pod(ctx context.Context) (*corev1.Pod, error) {
 	return f.client.Kube.CoreV1().Pods(f.of.Namespace).Get(ctx, f.of.Pod, metav1.GetOptions{})
 }
 
-// state says what became of the run, trying until the API server answers.
+// state returns the state of the followed run, retrying until the API server responds.
 func (f *follower) state(ctx context.Context) (instance, error) {
 	for {
 		pod, err := f.pod(ctx)
@@ -143,12 +137,12 @@ func (f *follower) state(ctx context.Context) (instance, error) {
 			return instanceOf(statusOf(pod, f.of.Name), f.id)
 		}
 		if sleep(ctx, poll) != nil {
-			return running, nil // the caller looks at ctx
+			return running, nil // the caller checks ctx
 		}
 	}
 }
 
-// instanceOf finds the run with a container's id in its status.
+// runStateOf returns the state of the run with the given container ID.
 func instanceOf(s *corev1.ContainerStatus, id string) (instance, error) {
 	switch {
 	case s == nil:
@@ -160,13 +154,12 @@ func instanceOf(s *corev1.ContainerStatus, id string) (instance, error) {
 	case s.LastTerminationState.Terminated != nil && s.LastTerminationState.Terminated.ContainerID == id:
 		return endedPrevious, nil
 	case s.State.Waiting != nil && s.ContainerID == id:
-		return starting, nil // between two reports of the kubelet
+		return starting, nil // between two kubelet status updates
 	}
 	return 0, fmt.Errorf("%w: container %s restarted more than once", ErrLogIncomplete, s.Name)
 }
 
-// sweep reads the rest of a log that nobody writes to any more, or what there
-// is at the moment. The context may have ended.
+// readRemaining reads the log up to its current end, even after ctx has ended.
 func (f *follower) sweep(ctx context.Context, previous bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sweepTime)
 	defer cancel()
@@ -181,13 +174,13 @@ func (f *follower) sweep(ctx context.Context, previous bool) error {
 	}
 }
 
-// read reads the log once, from the beginning or from before the last line on.
-// It returns nil at the end of the stream.
+// read opens one log stream, from the beginning or from overlap before the last line. It returns
+// nil at the end of the stream.
 func (f *follower) read(ctx context.Context, previous, follow bool) error {
 	options := &corev1.PodLogOptions{Container: f.of.Name, Follow: follow, Previous: previous, Timestamps: true}
 	var again []entry
 	if !f.last.IsZero() {
-		since := metav1.NewTime(f.last.Add(-overlap).Truncate(time.Second)) // whole seconds are sent
+		since := metav1.NewTime(f.last.Add(-overlap).Truncate(time.Second)) // sinceTime has one-second resolution
 		options.SinceTime, again = &since, entriesSince(f.recent, since.Time)
 	}
 	body, err := f.client.Kube.CoreV1().Pods(f.of.Namespace).GetLogs(f.of.Pod, options).Stream(ctx)
@@ -198,8 +191,8 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 	reader := bufio.NewReader(body)
 	for {
 		text, err := reader.ReadString('\n')
-		// A line without an end is either still being sent, and comes again, or
-		// the last one of a log that is read to its end.
+		// An unterminated line is either incomplete and will be read again, or the final line of
+		// the log.
 		if text != "" && (err == nil || errors.Is(err, io.EOF) && !follow) {
 			e, parseErr := parseEntry(text)
 			if parseErr != nil {
@@ -220,7 +213,8 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 	}
 }
 
-// take hands an entry over, unless it is the next of those that come again.
+// deliver passes a new entry to onLine. again holds the entries that a resumed read must repeat
+// first; those are verified and skipped.
 func (f *follower) take(e entry, again []entry) ([]entry, error) {
 	if len(again) > 0 {
 		if want := again[0]; !e.at.Equal(want.at) || e.line != want.line {
@@ -232,7 +226,8 @@ func (f *follower) take(e entry, again []entry) ([]entry, error) {
 	if e.at.After(f.last) {
 		f.last = e.at
 	}
-	// Cut now and then: in whole seconds, twice as far back as a read reaches.
+	// Trim recent occasionally, once it covers twice the overlap plus a margin for rounding to
+	// seconds.
 	if old := f.last.Add(-2*overlap - 2*time.Second); f.recent[0].at.Before(old) {
 		f.recent = entriesSince(f.recent, f.last.Add(-overlap-2*time.Second))
 	}
@@ -240,8 +235,8 @@ func (f *follower) take(e entry, again []entry) ([]entry, error) {
 	return nil, nil
 }
 
-// entriesSince leaves out what the kubelet leaves out: it looks at each line's
-// own time (cri-client/pkg/logs/logs.go, logWriter.write, v0.36.3).
+// entriesSince filters entries by their own timestamps, as the kubelet does
+// (cri-client/pkg/logs/logs.go, logWriter.write, v0.36.3).
 func entriesSince(entries []entry, since time.Time) []entry {
 	var out []entry
 	for _, e := range entries {
@@ -252,8 +247,8 @@ func entriesSince(entries []entry, since time.Time) []entry {
 	return out
 }
 
-// parseEntry reads "<time> <line>". What has no time is the kubelet's own
-// message about a log that it cannot read.
+// parseEntry parses "<time> <line>". A line without a timestamp is an error message from the
+// kubelet.
 func parseEntry(text string) (entry, error) {
 	text = strings.TrimSuffix(text, "\n")
 	stamp, line, _ := strings.Cut(text, " ")

@@ -12,9 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 )
 
-// PodWatch watches over a pod whose program must go on running. It is done when
-// a container ends or restarts, when the pod is going away, or when it was told
-// to stop.
+// PodWatch monitors a pod that must keep running. It is done when a container exits or restarts,
+// the pod is deleted, or Stop is called.
 type PodWatch struct {
 	client *Client
 	first  *corev1.Pod
@@ -25,8 +24,8 @@ type PodWatch struct {
 	err error
 }
 
-// WatchPod watches over a pod from the state that it is known in. The watch
-// outlives ctx, of which it takes the values, until Stop.
+// WatchPod starts monitoring a pod for changes from the given state. The watch ignores the
+// cancellation of ctx; call Stop to end it.
 func (c *Client) WatchPod(ctx context.Context, pod *corev1.Pod) *PodWatch {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	w := &PodWatch{client: c, first: pod, stop: cancel, done: make(chan struct{})}
@@ -34,17 +33,17 @@ func (c *Client) WatchPod(ctx context.Context, pod *corev1.Pod) *PodWatch {
 	return w
 }
 
-// Done is closed when the watch is over.
+// Done returns a channel that is closed when the watch ends.
 func (w *PodWatch) Done() <-chan struct{} { return w.done }
 
-// Err says what became of the pod, nil after Stop.
+// Err returns why the pod failed, or nil if Stop ended the watch.
 func (w *PodWatch) Err() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.err
 }
 
-// Stop ends the watch: what becomes of the pod from here on is asked for.
+// Stop ends the watch. Later changes to the pod are not errors.
 func (w *PodWatch) Stop() {
 	w.stop()
 	<-w.done
@@ -64,12 +63,12 @@ func (w *PodWatch) run(ctx context.Context) {
 			w.mu.Unlock()
 			return
 		}
-		_ = sleep(ctx, poll) // the API server may be away
+		_ = sleep(ctx, poll) // the API server may be unavailable
 	}
 }
 
-// look reads the pod and watches it until the watch ends. The error is the
-// pod's; a cluster that does not answer is none.
+// watchOnce gets the pod and watches it until the watch closes. It returns an error only if the pod
+// failed, not for API errors.
 func (w *PodWatch) look(ctx context.Context) error {
 	pods := w.client.Kube.CoreV1().Pods(w.first.Namespace)
 	pod, err := pods.Get(ctx, w.first.Name, metav1.GetOptions{})
@@ -91,7 +90,7 @@ func (w *PodWatch) look(ctx context.Context) error {
 	defer events.Stop()
 	for e := range events.ResultChan() {
 		pod, ok := e.Object.(*corev1.Pod)
-		if !ok { // an error: read again
+		if !ok { // watch error; get the pod again
 			return nil
 		}
 		if e.Type == watch.Deleted {
@@ -104,13 +103,13 @@ func (w *PodWatch) look(ctx context.Context) error {
 	return nil
 }
 
-// check compares the pod with what it was in the beginning.
+// check returns an error if the pod has failed since the watch started.
 func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 	why := broken(w.first, pod)
 	if why == "" {
 		return nil
 	}
-	// Its last words, if it has any, are the best explanation.
+	// The end of the log usually explains the failure best.
 	for _, s := range pod.Status.ContainerStatuses {
 		before := statusOf(w.first, s.Name)
 		if before == nil || s.State.Terminated == nil && s.RestartCount == before.RestartCount {
@@ -125,7 +124,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 	return fmt.Errorf("%s", why)
 }
 
-// broken says why a pod is no longer what it was, "" if it is.
+// failureReason returns how pod has failed since the state first, or "" if it has not.
 func broken(first, pod *corev1.Pod) string {
 	name := "pod " + pod.Name
 	if !sameObject(pod, first.UID) {

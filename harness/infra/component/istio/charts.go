@@ -11,13 +11,13 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// The releases, by the names that Istio's documentation gives them.
+// Helm release names, as in Istio's documentation.
 const (
 	releaseBase   = "istio-base"
 	releaseIstiod = "istiod"
 )
 
-// charts are those of one version of Istio.
+// charts holds the Helm charts of one Istio version.
 type charts struct {
 	base, istiod *chart.Chart
 	crds         []string // names of the CRDs in base

@@ -27,35 +27,36 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// DeploymentConfig says how a script holds istiod's Deployment.
+// DeploymentConfig configures a ManagedDeployment.
 type DeploymentConfig struct {
-	// Kube makes the script's requests.
+	// Kube is the client for the scenario's requests.
 	Kube clientset.Interface
-	// Chart completes a configuration by the assets and the image of a version, empty:
-	// of the run's own, which nodes have then.
+	// Chart sets the assets and image of a version in c and ensures that the nodes have the image.
+	// An empty version means the run's version.
 	Chart func(ctx context.Context, version string, c *Config) error
-	// Metrics is where a pod's are.
+	// Metrics returns a pod's metrics endpoint.
 	Metrics func(pod string) incluster.Endpoint
 	Clock   clock.Clock
 	Observer
 }
 
-// Deployment is an installed istiod in the hands of a script.
+// ManagedDeployment lets a scenario scale, restart and evict the pods of an installed istiod.
 type Deployment struct {
 	istio *Istio
 	cfg   DeploymentConfig
 	stop  context.CancelFunc
-	watch chan struct{} // closed when nothing is watched any more
+	watch chan struct{} // closed when the informer has stopped
 
 	mu      sync.Mutex
 	spec    *component.Istiod // nil before Deploy
-	pods    []*pod            // those that are not gone, the oldest first
+	pods    []*pod            // existing pods, oldest first
 	taken   map[string]string
 	changed chan struct{}
 	err     error
 }
 
-// Hold puts an installed istiod into the hands of a script. Close must be called.
+// ControlDeployment starts watching an installed istiod and returns a handle to control it. The
+// caller must call Close.
 func Hold(ctx context.Context, i *Istio, cfg DeploymentConfig) (*Deployment, error) {
 	d := &Deployment{istio: i, cfg: cfg, watch: make(chan struct{}), taken: map[string]string{}, changed: make(chan struct{})}
 	ctx, d.stop = context.WithCancel(ctx)
@@ -66,15 +67,15 @@ func Hold(ctx context.Context, i *Istio, cfg DeploymentConfig) (*Deployment, err
 	return d, nil
 }
 
-// Close lets go of it: what becomes of it from here on is not told.
+// Close stops watching the pods. The Observer receives no further events.
 func (d *Deployment) Close(context.Context) error {
 	d.stop()
 	<-d.watch
 	return nil
 }
 
-// Deploy makes the installed istiod one of the spec, as `helm upgrade` does, and
-// returns once all of its replicas are Ready and none of those before is left.
+// Deploy updates istiod to spec, like `helm upgrade`. It waits until all new replicas are Ready and
+// no old one remains.
 func (d *Deployment) Deploy(ctx context.Context, spec component.Istiod) error {
 	c, err := d.adopt(ctx, spec, nil)
 	if err != nil {
@@ -85,13 +86,13 @@ func (d *Deployment) Deploy(ctx context.Context, spec component.Istiod) error {
 	if err := d.istio.Upgrade(ctx, c); err != nil {
 		return err
 	}
-	return d.AwaitReady(ctx, spec.Replicas, deployLimit) // the watch has to see it too
+	return d.AwaitReady(ctx, spec.Replicas, deployLimit) // wait for the informer to catch up
 }
 
-// deployLimit is how long the roll to the first spec may take.
+// deployTimeout limits the rollout in Deploy.
 const deployLimit = 3 * time.Minute
 
-// adopt makes a spec the one that is wanted, and returns it as the chart has it.
+// setDesired validates and stores the desired spec and returns the matching chart configuration.
 func (d *Deployment) adopt(ctx context.Context, spec component.Istiod, values map[string]any) (Config, error) {
 	if err := checkSpec(spec); err != nil {
 		return Config{}, err
@@ -113,22 +114,21 @@ func (d *Deployment) adopt(ctx context.Context, spec component.Istiod, values ma
 	return c, nil
 }
 
-// procsName is the variable that says how many processors Go uses.
 const procsName = "GOMAXPROCS"
 
-// setsProcs says whether the chart gives istiod GOMAXPROCS, from its limit on CPU. Up to
-// Istio 1.31 it does; later ones leave it to Go's runtime, which takes 2 at least. A chart
-// that is not there is reported where it is loaded.
+// chartSetsGOMAXPROCS reports whether the chart derives GOMAXPROCS from the CPU limit, as it does
+// up to Istio 1.31. Later charts leave it to the Go runtime, whose minimum is 2. A missing chart is
+// reported later, when it is loaded.
 func setsProcs(assets string) bool {
 	template, err := os.ReadFile(filepath.Join(assets, "manifests", "charts", "istio-control", "istio-discovery", "templates", "deployment.yaml"))
 	return err != nil || bytes.Contains(template, []byte(procsName))
 }
 
-// tellName is the variable that, when it is off, lets istiod tell proxies without a
-// certificate who it is (pilot/pkg/xds/statusgen.go:84, 1.31).
+// debugAuthEnv is the variable that must be false for istiod to report its identity to proxies
+// without a certificate (pilot/pkg/xds/statusgen.go:84, 1.31).
 const tellName = "ENABLE_DEBUG_ENDPOINT_AUTH"
 
-// chartOf is a spec as the chart has it.
+// chartConfig converts spec to a chart configuration.
 func chartOf(spec component.Istiod) Config {
 	c := Config{Replicas: spec.Replicas, ConnectionAge: spec.ConnectionAge, Args: spec.Args, Env: map[string]string{tellName: "false"}}
 	limit := resource.NewQuantity(int64(cpus(spec)), resource.DecimalSI)
@@ -145,8 +145,8 @@ func chartOf(spec component.Istiod) Config {
 	return c
 }
 
-// Restart rolls the Deployment: by a change of its template where the spec has
-// one, and else by what `kubectl rollout restart` does.
+// Restart starts a rolling update. It upgrades the release if spec changes the pod template, and
+// otherwise does what `kubectl rollout restart` does.
 func (d *Deployment) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
@@ -174,13 +174,13 @@ func (d *Deployment) Restart(ctx context.Context, spec component.Istiod, maxSurg
 	}})
 }
 
-// rolling are the chart's values of a roll in which no replica ends before another
-// is Ready. Without them a quarter of the replicas may (values.yaml, 1.31).
+// rolling returns chart values that set maxSurge, and maxUnavailable to 0. The chart's default
+// maxUnavailable is 25 % (values.yaml, 1.31).
 func rolling(maxSurge int) map[string]any {
 	return map[string]any{"rollingMaxSurge": maxSurge, "rollingMaxUnavailable": 0}
 }
 
-// sameTemplate says whether pods of two specs would be the same.
+// sameTemplate reports whether two specs produce the same pod template.
 func sameTemplate(a, b component.Istiod) bool {
 	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit && a.MemoryLimit == b.MemoryLimit &&
 		cpus(a) == cpus(b) && a.CPULimit == b.CPULimit && slices.Equal(a.Args, b.Args)
@@ -212,12 +212,12 @@ func (d *Deployment) patch(ctx context.Context, subresource string, patch map[st
 	return nil
 }
 
-// fieldManager owns what scripts change of the chart's objects.
+// fieldManager owns the fields that scenarios change in the chart's objects.
 const fieldManager = "reckon-script"
 
-// Evict takes pods away: all requests are under way at once. Those that a budget
-// refused are returned. While the server still works out a budget, client-go asks again
-// by itself, every ten seconds and ten times at most (rest/request.go, v0.37.2).
+// Evict removes the named pods concurrently and returns those whose eviction a PodDisruptionBudget
+// refused. While the PDB's status is out of date, client-go retries every ten seconds, up to ten
+// times (rest/request.go, v0.37.2).
 func (d *Deployment) Evict(ctx context.Context, names []string, how component.Eviction) (refused []string, err error) {
 	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod, "force": d.forcePod}[how.By]
 	if !ok {
@@ -248,7 +248,7 @@ func (d *Deployment) Evict(ctx context.Context, names []string, how component.Ev
 	return refused, errors.Join(errs...)
 }
 
-// mark notes by what means pods are about to go.
+// setRemovalMethod records how the pods are about to be removed.
 func (d *Deployment) mark(how string, names ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -257,7 +257,7 @@ func (d *Deployment) mark(how string, names ...string) {
 	}
 }
 
-// leaves notes that a pod is being deleted, which the watch has yet to show.
+// markTerminating marks a pod as terminating before the informer reports it.
 func (d *Deployment) leaves(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -280,7 +280,7 @@ func (d *Deployment) forcePod(ctx context.Context, name string) error {
 	return d.cfg.Kube.CoreV1().Pods(d.istio.Namespace()).Delete(ctx, name, metav1.DeleteOptions{GracePeriodSeconds: new(int64)})
 }
 
-// Replicas names the pods that are not being deleted, the oldest first.
+// Replicas returns the names of the non-terminating pods, oldest first.
 func (d *Deployment) Replicas() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -293,8 +293,7 @@ func (d *Deployment) Replicas() []string {
 	return out
 }
 
-// AwaitReady waits until exactly so many pods are there, all are Ready, and the
-// Deployment does not roll.
+// AwaitReady waits until there are exactly replicas pods, all Ready, and no rollout is in progress.
 func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
@@ -304,7 +303,7 @@ func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Du
 			return err
 		}
 		if there == replicas && ready == replicas {
-			// What was asked for a moment ago no pod shows yet, but the Deployment does.
+			// A recent change may be visible in the Deployment but not yet in its pods.
 			if done, err := d.istio.Client.RolledOut(ctx, d.istio.Namespace(), deployment); err == nil && done {
 				return nil
 			}
@@ -321,10 +320,10 @@ func (d *Deployment) AwaitReady(ctx context.Context, replicas int, limit time.Du
 	}
 }
 
-// statusInterval is between two looks at the Deployment's status.
+// statusInterval is how often the Deployment's status is polled.
 const statusInterval = 200 * time.Millisecond
 
-// count counts the pods that are not leaving, and those of them that are Ready.
+// count returns the number of non-terminating pods and how many of them are Ready.
 func (d *Deployment) count() (there, ready int, changed <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,9 +17,8 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 )
 
-// InstallCRDs applies the CRDs of Istio's base and makes the namespace, which is
-// all that istiod as a process wants of a cluster. Without the CRDs it would start
-// too, and find them at some time during the run.
+// InstallCRDs applies Istio's CRDs and creates its namespace, which is all that an istiod process
+// needs. istiod would start without the CRDs, but then discover them in the middle of the run.
 func InstallCRDs(ctx context.Context, config *rest.Config, assets string) error {
 	client, err := incluster.New(config)
 	if err != nil {
@@ -37,23 +36,23 @@ func InstallCRDs(ctx context.Context, config *rest.Config, assets string) error 
 	return group.Wait()
 }
 
-// mesh is the mesh configuration of processes. OFF is quoted, or YAML 1.1 makes it
-// false; without it istiod elects a leader for its ingress controller.
+// mesh is the mesh configuration for istiod processes. It turns off the ingress controller to avoid
+// its leader election. OFF is quoted because YAML 1.1 would read it as false.
 const mesh = `ingressControllerMode: "OFF"
 trustDomain: cluster.local
 `
 
-// meshFile is its name among the logs.
+// meshFile is the mesh configuration's file name in the log directory.
 const meshFile = "istiod-mesh.yaml"
 
-// ports of a replica, all on loopback.
+// ports holds a replica's loopback ports.
 type ports struct{ http, xds, metrics int }
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
-// command is that of a replica. What no drill uses is off: CA, injector, webhooks
-// and gateways; TLS with them, since without a CA there is none (pilot/pkg/bootstrap/server.go,
-// 1.31). A name of its own makes it its own candidate in elections of leaders.
+// command returns the process spec for a replica. It disables features that drills do not use: the
+// CA, injector, webhooks and gateways, and TLS, which needs the CA (pilot/pkg/bootstrap/server.go,
+// 1.31). A unique POD_NAME makes each replica a separate leader election candidate.
 func (p *Processes) command(name string, at ports) process.Spec {
 	args := []string{
 		"discovery", "--kubeconfig=" + p.cfg.Kubeconfig, "--meshConfig=" + filepath.Join(p.cfg.Dir, meshFile), "--namespace=" + Namespace,
@@ -80,7 +79,7 @@ func (p *Processes) command(name string, at ports) process.Spec {
 	}
 }
 
-// cpus is GOMAXPROCS, which charts up to Istio 1.31 set to a limit on CPU, rounded up.
+// cpus returns GOMAXPROCS for spec. Charts up to Istio 1.31 set it to the CPU limit, rounded up.
 func cpus(spec component.Istiod) int {
 	if spec.CPULimit > 0 {
 		return cpumodel.Limit(spec.CPULimit).ChartProcs()
@@ -88,7 +87,7 @@ func cpus(spec component.Istiod) int {
 	return max(spec.CPUs, 1)
 }
 
-// requestLimit is the variable of the limit on new streams.
+// requestLimit is the variable that limits the rate of new xDS streams.
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
 
 func limitEnv(spec component.Istiod) []string {
@@ -98,9 +97,8 @@ func limitEnv(spec component.Istiod) []string {
 	return []string{requestLimit + "=" + number(spec.RequestLimit)}
 }
 
-// memoryEnv is what istiod would tell itself in a pod with such a limit: automemlimit,
-// which its main package imports, sets nine tenths of it
-// (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
+// memoryEnv sets GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through
+// automemlimit (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
 func memoryEnv(spec component.Istiod) []string {
 	if spec.MemoryLimit == 0 {
 		return nil
@@ -117,7 +115,7 @@ func (p *Processes) writeMesh() error {
 	return nil
 }
 
-// checkSpec refuses what istiod would take for something else.
+// checkSpec rejects values that istiod would misinterpret.
 func checkSpec(spec component.Istiod) error {
 	switch {
 	case spec.Replicas < 1:

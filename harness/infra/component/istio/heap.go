@@ -13,15 +13,16 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// heapPage is Go's profile of a heap as text, after a collection of garbage
-// (net/http/pprof/pprof.go, handler.ServeHTTP). istiod has it where its metrics are,
-// for whoever asks from the same machine (pilot/pkg/xds/debug.go:182 and :248, 1.31).
+// heapPage runs a garbage collection and returns the heap profile as text (net/http/pprof/pprof.go,
+// handler.ServeHTTP). istiod serves it on the metrics port, to localhost only
+// (pilot/pkg/xds/debug.go:182 and :248, 1.31).
 const heapPage = "/debug/pprof/heap?gc=1&debug=1"
 
-// collections are made in a row: a sync.Pool gives up what it holds at the second.
+// collections is the number of consecutive garbage collections. A sync.Pool is emptied only by the
+// second.
 const collections = 2
 
-// Collect lets a replica collect its garbage and tells what its heap holds then.
+// Collect forces a garbage collection in a replica and reports its live heap to Observer.OnSample.
 func (p *Processes) Collect(ctx context.Context, name, at string) error {
 	p.mu.Lock()
 	found, err := p.find([]string{name})
@@ -57,13 +58,13 @@ func (p *Processes) liveHeap(ctx context.Context, address string) (bytes float64
 	return heapAlloc(resp.Body)
 }
 
-// heapAlloc reads runtime.MemStats.HeapAlloc off a profile, which was taken before the
-// profile was put together (runtime/pprof/pprof.go, writeHeapInternal).
+// heapAlloc parses runtime.MemStats.HeapAlloc from a heap profile. The value is read before the
+// profile is built (runtime/pprof/pprof.go, writeHeapInternal).
 func heapAlloc(profile io.Reader) (bytes float64, err error) {
 	lines := bufio.NewScanner(profile)
 	lines.Buffer(nil, 1<<20)
 	bytes = -1
-	for lines.Scan() { // to the end: the connection is used again
+	for lines.Scan() { // read to the end so that the connection is reused
 		if text, ok := strings.CutPrefix(lines.Text(), "# HeapAlloc = "); ok {
 			if bytes, err = strconv.ParseFloat(text, 64); err != nil {
 				return 0, fmt.Errorf("%q is no number of bytes", lines.Text())
@@ -79,8 +80,8 @@ func heapAlloc(profile io.Reader) (bytes float64, err error) {
 	return bytes, nil
 }
 
-// errNotAsked says why a pod's heap is not known.
+// errHeapUnavailable explains why a pod's live heap cannot be read.
 var errNotAsked = errors.New("only istiods that are processes can be asked for their live heap: what comes to a pod through the API server is not from its own machine")
 
-// Collect is for processes only.
+// Collect returns an error, because only istiod processes expose their heap.
 func (d *Deployment) Collect(context.Context, string, string) error { return errNotAsked }

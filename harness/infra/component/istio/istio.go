@@ -1,8 +1,6 @@
-// Package istio installs, upgrades and removes Istio's base and istiod in a
-// cluster: real Helm releases of the charts that the component's own module
-// carries. And it puts istiod's replicas into the hands of a script (package
-// stage): the pods of such a release (Deployment), or processes beside a cluster
-// whose pods are simulated (Processes).
+// Package istio installs, upgrades and removes Istio's base and istiod charts as Helm releases. It
+// also lets scenarios control istiod's replicas, either as pods (ManagedDeployment) or as local
+// processes next to a cluster with simulated pods (ProcessSet).
 package istio
 
 import (
@@ -18,14 +16,14 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// Name of the component, and of its log in recordings.
+// Name identifies the component and its log in recordings.
 const Name = "istiod"
 
-// User is the number of the image's user. The chart insists on one that is not
-// root; this is upstream's (pilot/docker/Dockerfile.pilot, 1.31).
+// User is the UID for istiod's image, the same as upstream's (pilot/docker/Dockerfile.pilot, 1.31).
+// The chart requires a non-root user.
 const User = "1337"
 
-// Namespace is the one that Istio's own documentation uses.
+// Namespace is Istio's default namespace.
 const Namespace = "istio-system"
 
 // Ports of istiod: xDS without TLS, metrics, and readiness
@@ -36,35 +34,35 @@ const (
 	HTTPPort    = 8080
 )
 
-// deployment is what the chart calls istiod's Deployment, and its Service.
+// deployment is the name of istiod's Deployment and Service in the chart.
 const deployment = "istiod"
 
-// Config says which Istio is installed and how. It is meant for small clusters
-// and for measuring: see values.
+// Config specifies an Istio installation. Its defaults suit small clusters and measurements; see
+// values.
 type Config struct {
 	REST *rest.Config
-	// Assets is the directory with the charts of the component's version.
+	// Assets is the directory with this version's charts.
 	Assets string
-	// Image is a reference that every node has, with a "/" in it.
+	// Image must be present on every node and contain a "/".
 	Image string
-	// Namespace; empty: istio-system. It is made if there is none.
+	// Namespace defaults to istio-system. It is created if missing.
 	Namespace string
-	// Replicas of istiod; 0: 1.
+	// Replicas is the number of istiod replicas. 0 means 1.
 	Replicas int
-	// ConnectionAge is how long a proxy's connection may last
-	// (keepaliveMaxServerConnectionAge); 0: the chart's half hour.
+	// ConnectionAge is the maximum age of a proxy's connection (keepaliveMaxServerConnectionAge). 0
+	// means the chart's default of 30 minutes.
 	ConnectionAge time.Duration
-	// Resources of istiod. Empty: a small request and no limit. A limit on CPU
-	// decides GOMAXPROCS and with it istiod's own throttles, unless Env has one.
+	// Resources defaults to a small request and no limit. A CPU limit determines GOMAXPROCS, and
+	// through it istiod's rate limits, unless Env sets GOMAXPROCS.
 	Resources corev1.ResourceRequirements
-	// Args are further arguments of istiod, Env further variables.
+	// Args and Env are additional arguments and environment variables for istiod.
 	Args []string
 	Env  map[string]string
-	// Values are merged over all others of the istiod chart.
+	// Values override all other values of the istiod chart.
 	Values map[string]any
-	// PullPolicy of the image; empty: Never, for images that were loaded.
+	// PullPolicy defaults to Never, for preloaded images.
 	PullPolicy corev1.PullPolicy
-	// Progress, if set, is told what is being done.
+	// Progress, if set, is called with a description of each step.
 	Progress func(step string)
 }
 
@@ -84,17 +82,17 @@ func (c Config) complete() Config {
 	return c
 }
 
-// Istio is an installed Istio.
+// Istio is a handle to an Istio installation.
 type Istio struct {
-	// Client is the one that was used for installing.
+	// Client is the client that installed Istio.
 	Client *incluster.Client
 
 	config Config
 }
 
-// Install installs base and istiod and returns once every istiod is Ready. The
-// CRDs may be there already: they are replaced by Istio's own. If it fails, what
-// it installed is removed again, but for the CRDs and the namespace.
+// Install installs the base and istiod charts and waits until all replicas are Ready. Existing
+// Istio CRDs are replaced. On failure it removes what it installed, except the CRDs and the
+// namespace.
 func Install(ctx context.Context, c Config) (*Istio, error) {
 	i, err := newIstio(c)
 	if err != nil {
@@ -105,19 +103,18 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 		return i, nil
 	}
 	err = fmt.Errorf("installing Istio: %w", err)
-	if !began { // what is there is not ours
+	if !began { // any existing release belongs to the user
 		return nil, err
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTime)
 	defer cancel()
-	return nil, errors.Join(err, i.remove(cleanup)) // not waiting half a minute for istiod to end
+	return nil, errors.Join(err, i.remove(cleanup)) // does not wait 30 s for the pods to terminate
 }
 
-// removeTime bounds the removal of what could not be installed.
+// cleanupTimeout limits the clean-up after a failed Install.
 const removeTime = 30 * time.Second
 
-// Installed is an Istio that was installed before, in the namespace of the
-// configuration, of which nothing else is looked at.
+// Installed returns a handle to an existing installation in c.Namespace, without checking it.
 func Installed(c Config) (*Istio, error) { return newIstio(c) }
 
 func newIstio(c Config) (*Istio, error) {
@@ -129,7 +126,7 @@ func newIstio(c Config) (*Istio, error) {
 	return &Istio{Client: client, config: c}, nil
 }
 
-// install says whether it changed anything in the cluster.
+// install installs both charts. began reports whether it started to create releases.
 func (i *Istio) install(ctx context.Context) (began bool, err error) {
 	charts, err := loadCharts(i.config.Assets)
 	if err != nil {
@@ -153,10 +150,8 @@ func (i *Istio) install(ctx context.Context) (began bool, err error) {
 	return true, i.await(ctx, charts)
 }
 
-// Upgrade replaces the version in place, as `helm upgrade` of base and then of
-// istiod does: the CRDs first, then a roll of the Deployment. It returns once
-// every istiod is of the new version and Ready. A failed upgrade is left as it
-// is. The namespace stays that of the installation.
+// Upgrade upgrades base and then istiod in place, like `helm upgrade`, and waits until all replicas
+// are updated and Ready. A failed upgrade is not rolled back. The namespace cannot change.
 func (i *Istio) Upgrade(ctx context.Context, c Config) error {
 	charts, err := i.upgrade(ctx, c)
 	if err == nil {
@@ -168,7 +163,7 @@ func (i *Istio) Upgrade(ctx context.Context, c Config) error {
 	return nil
 }
 
-// Roll is Upgrade without the waiting: the Deployment rolls when it returns.
+// StartUpgrade is like Upgrade but does not wait for the rollout.
 func (i *Istio) Roll(ctx context.Context, c Config) error {
 	if _, err := i.upgrade(ctx, c); err != nil {
 		return fmt.Errorf("upgrading Istio: %w", err)
@@ -193,7 +188,7 @@ func (i *Istio) upgrade(ctx context.Context, c Config) (charts, error) {
 	return charts, releases.Upgrade(ctx, releaseIstiod, charts.istiod, c.values())
 }
 
-// await waits for the CRDs to be served, and for istiod.
+// await waits until the CRDs are established and istiod is rolled out.
 func (i *Istio) await(ctx context.Context, charts charts) error {
 	i.config.Progress("waiting for istiod")
 	for _, crd := range charts.crds {
@@ -205,9 +200,8 @@ func (i *Istio) await(ctx context.Context, charts charts) error {
 	return err
 }
 
-// Uninstall removes istiod and base, and returns when no istiod is left. The CRDs
-// stay, as the charts want, and with them what users made of them; so does the
-// namespace. What is not installed is fine.
+// Uninstall removes istiod and base and waits until istiod's pods are gone. The CRDs, custom
+// resources and namespace stay. A missing installation is not an error.
 func (i *Istio) Uninstall(ctx context.Context) error {
 	if err := i.remove(ctx); err != nil {
 		return err
@@ -227,18 +221,18 @@ func (i *Istio) remove(ctx context.Context) error {
 	return nil
 }
 
-// Selector is of istiod's pods.
+// Selector is the label selector for istiod's pods.
 const Selector = "app=istiod"
 
-// Namespace is where it is installed.
+// Namespace returns the installation's namespace.
 func (i *Istio) Namespace() string { return i.config.Namespace }
 
-// XDSAddress is where pods reach the istiod of a namespace, without TLS.
+// XDSAddress returns the in-cluster plaintext xDS address of the istiod in namespace.
 func XDSAddress(namespace string) string {
 	return fmt.Sprintf("%s.%s.svc.cluster.local:%d", deployment, namespace, XDSPort)
 }
 
-// Pods are istiod's pods as they are now, by name.
+// Pods returns istiod's current pods, sorted by name.
 func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
 	list, err := i.Client.Kube.CoreV1().Pods(i.config.Namespace).List(ctx, metav1.ListOptions{LabelSelector: Selector})
 	if err != nil {
@@ -247,7 +241,7 @@ func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
 	return list.Items, nil
 }
 
-// Metrics serves Prometheus text of a pod.
+// Metrics returns a pod's Prometheus endpoint.
 func (i *Istio) Metrics(pod string) incluster.Endpoint {
 	return i.Client.Endpoint(i.config.Namespace, pod, MetricsPort, "metrics")
 }

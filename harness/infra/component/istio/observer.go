@@ -9,28 +9,27 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Observer is told what becomes of istiod's replicas. Its functions are called one
-// at a time, must be quick, and must not call back.
+// Observer receives lifecycle events of istiod's replicas. Its functions are called one at a time.
+// They must return quickly and must not call back into the replicas' owner.
 type Observer struct {
-	// Now is the present since the base of the recording.
+	// Now returns the time elapsed since the recording's base time.
 	Now func() time.Duration
-	// Event is told of each event in the life of a replica.
+	// OnEvent is called for each lifecycle event of a replica.
 	Event func(recording.Replica)
-	// Ready is told which replicas new connections may choose, the oldest first, each
-	// time that changes: of those that are taken away before they are.
+	// OnReady is called with the replicas that accept new connections, oldest first, whenever they
+	// change. A replica leaves the list before it is terminated.
 	Ready func([]Endpoint)
-	// Began is told of a replica that was started, of where its metrics are, and of its
-	// process (0: it is none of this machine). The context ends when nothing can be read
-	// there any more.
+	// OnStart is called when a replica starts. pid is 0 unless it is a local process. ctx ends when
+	// its metrics are no longer available.
 	Began func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int)
-	// Limited is told of a replica with a limit on CPU that was started as a process,
-	// and of how to read what the kernel counts of it. The context is that of Began.
+	// OnCPULimit is called when a process with a CPU limit starts. read returns its cgroup
+	// counters. ctx is the same as for OnStart.
 	Limited func(ctx context.Context, replica string, read func() (cgroup.Stat, error))
-	// Sampled is told of what was measured of a replica because the script wanted it.
+	// OnSample is called with each measurement that the scenario requested.
 	Sampled func(recording.Sample)
-	// Fail ends the run: a replica ended that nobody took away, or did not get Ready.
+	// Fail aborts the run because a replica exited unexpectedly or did not become Ready.
 	Fail func(error)
 }
 
-// Endpoint is where a replica serves xDS without TLS.
+// Endpoint is a replica's name and plaintext xDS address.
 type Endpoint struct{ Name, Address string }

@@ -16,19 +16,18 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// pod is a replica that is not gone.
+// pod is the tracked state of an existing istiod pod.
 type pod struct {
 	uid      types.UID
 	name     string
 	unwatch  context.CancelFunc
-	restarts int32 // when it was first seen
-	ready    bool  // and not seen to be deleted
-	leaving  bool  // it is being deleted, seen or not
-	stopped  bool  // its program has ended
+	restarts int32 // restart count when first observed
+	ready    bool  // Ready and without a deletion timestamp
+	leaving  bool  // deletion was requested or observed
+	stopped  bool  // all containers have exited
 }
 
-// observe follows istiod's pods until ctx ends, and returns once those are known
-// that are there now.
+// observe watches istiod's pods until ctx ends. It returns once the informer has synced.
 func (d *Deployment) observe(ctx context.Context) error {
 	pods := d.istio.Client.Kube.CoreV1().Pods(d.istio.Namespace())
 	source := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
@@ -60,7 +59,7 @@ func (d *Deployment) observe(ctx context.Context) error {
 	return nil
 }
 
-// see takes in a state of a pod.
+// onPodUpdate records events for an added or updated pod.
 func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
 	at := d.cfg.Now()
 	d.mu.Lock()
@@ -94,7 +93,7 @@ func (d *Deployment) see(ctx context.Context, now *corev1.Pod) {
 	d.publish()
 }
 
-// gone takes in the end of a pod.
+// onPodDelete records events for a deleted pod.
 func (d *Deployment) gone(o any) {
 	if last, ok := o.(cache.DeletedFinalStateUnknown); ok {
 		o = last.Obj
@@ -120,10 +119,10 @@ func (d *Deployment) gone(o any) {
 	d.publish()
 }
 
-// hasEnded says whether all containers have. A kubelet says so of a pod that is
-// deleted once it has stopped the sandbox too, which ends the pod's network
-// (killPodWithSyncResult, pkg/kubelet/kuberuntime/kuberuntime_manager.go:2134, and
-// SyncTerminatingPod, pkg/kubelet/kubelet.go:2377, v1.37.2).
+// hasEnded reports whether all containers have terminated. For a deleted pod, the kubelet reports
+// that only after it has stopped the sandbox and its network (killPodWithSyncResult,
+// pkg/kubelet/kuberuntime/kuberuntime_manager.go:2134, and SyncTerminatingPod,
+// pkg/kubelet/kubelet.go:2377, v1.37.2).
 func hasEnded(p *corev1.Pod) bool {
 	all := p.Status.ContainerStatuses
 	return len(all) > 0 && !slices.ContainsFunc(all, func(s corev1.ContainerStatus) bool { return s.State.Terminated == nil })
@@ -135,19 +134,18 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// restartsOf is how often a kubelet had to start the pod's program again, under
-// the same name.
+// restartsOf returns the total restart count of a pod's containers.
 func restartsOf(p *corev1.Pod) (n int32) {
 	for _, s := range p.Status.ContainerStatuses {
 		n += s.RestartCount
-		if s.State.Terminated != nil { // it will be
+		if s.State.Terminated != nil { // about to be restarted
 			n++
 		}
 	}
 	return n
 }
 
-// ending says how a pod's program ended.
+// describeExit describes how a pod's container exited.
 func ending(p *corev1.Pod) string {
 	for _, s := range p.Status.ContainerStatuses {
 		for _, t := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
@@ -163,7 +161,7 @@ func (d *Deployment) event(name string, what recording.ReplicaEvent, at int64) {
 	d.cfg.Event(recording.Replica{Name: name, Event: what, AtNS: at, How: d.taken[name]})
 }
 
-// publish tells who connects, and who waits. Holds the lock.
+// publish reports the ready endpoints and wakes waiters. The caller holds d.mu.
 func (d *Deployment) publish() {
 	var ready []Endpoint
 	for _, p := range d.pods {
@@ -176,7 +174,7 @@ func (d *Deployment) publish() {
 	d.changed = make(chan struct{})
 }
 
-// fail ends the run, once. Holds the lock.
+// fail aborts the run on the first error. The caller holds d.mu.
 func (d *Deployment) fail(err error) {
 	if d.err == nil {
 		d.err = err

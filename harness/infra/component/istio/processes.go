@@ -20,50 +20,50 @@ import (
 )
 
 const (
-	// probeInterval is between two looks at a replica's readiness: more often than a
-	// kubelet looks, since when it got Ready is what predictions start from.
+	// probeInterval is the readiness probe period. It is shorter than the kubelet's, because
+	// predictions start from the time a replica became Ready.
 	probeInterval = 100 * time.Millisecond
-	// probeTimeout is how long it may take to answer, the chart's, and failureThreshold
-	// how often in a row it may fail while it is Ready, the kubelet's.
+	// probeTimeout is the chart's probe timeout. failureThreshold is the kubelet's default number
+	// of consecutive failures before a replica is marked unready.
 	probeTimeout     = 5 * time.Second
 	failureThreshold = 3
-	// readyLimit is how long a replica may take to get Ready: a second when the
-	// machine is idle, ten when twenty start at once on two cores.
+	// readyTimeout limits a replica's startup. It takes one second on an idle machine, and ten when
+	// twenty replicas start together on two cores.
 	readyLimit = 90 * time.Second
-	// terminationGrace is how long a replica that was told to end may take, as pods may.
+	// terminationGrace matches the default termination grace period of pods.
 	terminationGrace = 30 * time.Second
-	// failureLines is how much of its log an error about a replica has.
+	// failureLines is the number of log lines quoted in an error about a replica.
 	failureLines = 10
 )
 
-// EndOfRun is how replicas went that were there until the end.
+// EndOfRun is the removal method recorded for replicas that ran until the end.
 const EndOfRun = "end of run"
 
-// signals are the ways of taking a process away. SIGTERM cuts connections too: the
-// process ends in tenths of a second, since nobody waits for the graceful stop of
-// its servers (WaitUntilCompletion, pilot/pkg/bootstrap/server.go:540, 1.31).
+// signals maps removal methods to signals. SIGTERM also drops connections: istiod exits within
+// tenths of a second, because it does not wait for its servers to stop gracefully
+// (WaitUntilCompletion, pilot/pkg/bootstrap/server.go:540, 1.31).
 var signals = map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "SIGKILL": syscall.SIGKILL, "SIGSTOP": syscall.SIGSTOP}
 
-// ProcessConfig says how istiod runs as processes of this machine.
+// ProcessConfig configures a ProcessSet.
 type ProcessConfig struct {
 	Supervisor *process.Supervisor
-	// Ports keeps so many free ports of loopback.
+	// Ports reserves n free loopback ports.
 	Ports func(n int) ([]int, error)
-	// Dir is where the replicas' logs go, each with the name of its replica.
+	// Dir receives one log file per replica.
 	Dir        string
 	Kubeconfig string
-	// Binary is the pilot-discovery of a version; empty: of the run's own.
+	// Binary returns the path of a version's pilot-discovery. An empty version means the run's
+	// version.
 	Binary func(ctx context.Context, version string) (string, error)
 	Clock  clock.WithTicker
 	Observer
 }
 
-// Processes are replicas of istiod as processes beside a cluster, kept at the
-// number that is wanted as a Deployment would. The first ones are istiod-0 and on;
-// no name is used twice.
+// ProcessSet runs istiod replicas as local processes and maintains their number, like a Deployment.
+// Replicas are named istiod-0, istiod-1 and so on. Names are never reused.
 type Processes struct {
 	cfg   ProcessConfig
-	ctx   context.Context // of what watches replicas; ends with Close
+	ctx   context.Context // for background tasks; canceled by Close
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
 	http  *http.Client
@@ -72,16 +72,16 @@ type Processes struct {
 	closed     bool
 	spec       component.Istiod
 	binary     string
-	generation int // of the spec
-	surge      int // while replicas of earlier generations are there
+	generation int // incremented for each new spec
+	surge      int // maxSurge while older generations remain
 	next       int
-	replicas   []*replica // those that have not ended, the oldest first
-	awaited    int        // that will be started in place of others, after a delay
+	replicas   []*replica // replicas that have not exited, oldest first
+	awaited    int        // replacements waiting for their delay
 	changed    chan struct{}
 	err        error
 }
 
-// replica is a process that has not ended.
+// replica is an istiod process that has not exited.
 type replica struct {
 	name       string
 	address    string
@@ -89,12 +89,12 @@ type replica struct {
 	generation int
 	process    *process.Process
 	unwatch    context.CancelFunc
-	group      *cgroup.Group // nil: it has no limit
+	group      *cgroup.Group // nil without a CPU limit
 	ready      bool
-	how        string // it was taken away; empty: it was not
+	how        string // empty until removal is requested
 }
 
-// confine gives a process that is not started yet its limit, if the spec has one.
+// applyCPULimit creates a cgroup and makes spec start in it. It returns nil if limit is 0.
 func confine(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, error) {
 	if limit == 0 {
 		return nil, nil
@@ -107,7 +107,7 @@ func confine(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, error) {
 	return group, nil
 }
 
-// release removes the group of a replica whose process has ended.
+// release removes the cgroup of a replica that has exited.
 func (r *replica) release() error {
 	if r.group == nil {
 		return nil
@@ -115,7 +115,7 @@ func (r *replica) release() error {
 	return r.group.Remove()
 }
 
-// NewProcesses makes none yet. Close must be called.
+// NewProcessSet returns an empty ProcessSet. The caller must call Close.
 func NewProcesses(cfg ProcessConfig) *Processes {
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{MaxIdleConnsPerHost: 1}
@@ -142,9 +142,8 @@ func (p *Processes) Deploy(ctx context.Context, spec component.Istiod) error {
 	return p.await(ctx, spec.Replicas)
 }
 
-// Restart replaces every replica by one of the spec: so many more are started as
-// may be, and when they are Ready as many of the old ones are told to end, so that
-// no fewer are Ready than are wanted.
+// Restart starts a rolling update to spec. It runs up to maxSurge extra replicas and terminates old
+// ones as new ones become Ready, so that the Ready count never drops below the desired number.
 func (p *Processes) Restart(ctx context.Context, spec component.Istiod, maxSurge int) error {
 	if maxSurge < 1 {
 		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
@@ -152,7 +151,7 @@ func (p *Processes) Restart(ctx context.Context, spec component.Istiod, maxSurge
 	return p.adopt(ctx, spec, maxSurge)
 }
 
-// adopt makes a spec the one that is wanted.
+// setDesired validates and stores the desired spec as a new generation, then reconciles.
 func (p *Processes) adopt(ctx context.Context, spec component.Istiod, surge int) error {
 	if err := checkSpec(spec); err != nil {
 		return err
@@ -169,7 +168,7 @@ func (p *Processes) adopt(ctx context.Context, spec component.Istiod, surge int)
 	return p.err
 }
 
-// Scale changes the number of replicas. The youngest go, told to end.
+// Scale changes the number of replicas. Scaling down sends SIGTERM to the newest.
 func (p *Processes) Scale(_ context.Context, replicas int) error {
 	if replicas < 0 {
 		return fmt.Errorf("%d replicas of istiod, expected 0 or more", replicas)
@@ -181,7 +180,7 @@ func (p *Processes) Scale(_ context.Context, replicas int) error {
 	return p.err
 }
 
-// Replicas names those that were not taken away, the oldest first.
+// Replicas returns the names of the replicas that are not being removed, oldest first.
 func (p *Processes) Replicas() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -192,8 +191,8 @@ func (p *Processes) Replicas() []string {
 	return out
 }
 
-// Evict takes processes away by a signal. Those that are stopped by SIGSTOP keep
-// their connections until Close. Nothing is refused.
+// Evict sends a signal to the named replicas. After SIGSTOP, a replica keeps its connections open
+// until Close. The list of refused evictions is always empty.
 func (p *Processes) Evict(_ context.Context, names []string, how component.Eviction) ([]string, error) {
 	if signals[how.By] == 0 {
 		return nil, fmt.Errorf("processes are not evicted by %q, expected SIGTERM, SIGKILL or SIGSTOP", how.By)
@@ -218,7 +217,7 @@ func (p *Processes) Evict(_ context.Context, names []string, how component.Evict
 	return nil, nil
 }
 
-// find returns the replicas of those names. Holds the lock.
+// find returns the named replicas. The caller holds p.mu.
 func (p *Processes) find(names []string) ([]*replica, error) {
 	var out []*replica
 	serving := p.serving()
@@ -240,7 +239,7 @@ func namesOf(replicas []*replica) string {
 	return strings.Join(names, ", ")
 }
 
-// replaceAfter starts one replica after a delay, if it is still wanted then.
+// replaceAfter starts a replacement replica after d, if one is still needed.
 func (p *Processes) replaceAfter(d time.Duration) {
 	select {
 	case <-p.cfg.Clock.After(d):
@@ -255,7 +254,7 @@ func (p *Processes) replaceAfter(d time.Duration) {
 	}
 }
 
-// AwaitReady waits until exactly so many replicas are there and all are Ready.
+// AwaitReady waits until there are exactly the given number of replicas, all Ready.
 func (p *Processes) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
 	defer cancel()
@@ -266,7 +265,7 @@ func (p *Processes) AwaitReady(ctx context.Context, replicas int, limit time.Dur
 	return err
 }
 
-// await has no limit but that of each replica.
+// await is AwaitReady without an overall timeout. Each replica still has readyTimeout.
 func (p *Processes) await(ctx context.Context, replicas int) error {
 	for {
 		p.mu.Lock()
@@ -284,7 +283,7 @@ func (p *Processes) await(ctx context.Context, replicas int) error {
 	}
 }
 
-// Close kills what is left, stopped ones too, and returns when it is gone.
+// Close kills all remaining replicas, including frozen ones, and waits for them to exit.
 func (p *Processes) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.closed = true

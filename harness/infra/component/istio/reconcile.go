@@ -17,14 +17,14 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// serving are the replicas that were not taken away. Holds the lock.
+// serving returns the replicas that are not being removed. The caller holds p.mu.
 func (p *Processes) serving() []*replica {
 	return slices.DeleteFunc(slices.Clone(p.replicas), func(r *replica) bool { return r.how != "" })
 }
 
-// reconcile starts and ends replicas, by the rules of a Deployment that never has
-// fewer Ready ones than are wanted (syncRollingUpdate,
-// pkg/controller/deployment/rolling.go, Kubernetes 1.37). Holds the lock.
+// reconcile starts and terminates replicas like a Deployment with maxUnavailable 0
+// (syncRollingUpdate, pkg/controller/deployment/rolling.go, Kubernetes 1.37). The caller holds
+// p.mu.
 func (p *Processes) reconcile() {
 	if p.closed || p.err != nil {
 		return
@@ -34,7 +34,7 @@ func (p *Processes) reconcile() {
 	if len(old) > 0 {
 		room = min(room, p.spec.Replicas+p.surge-len(old)-len(latest)-p.awaited)
 	}
-	for range room { // none if it is negative
+	for range room { // no iterations if negative
 		p.start()
 	}
 	p.shrink(latest)
@@ -49,8 +49,8 @@ func (p *Processes) reconcile() {
 	}
 }
 
-// generations sorts the serving replicas by whether they are of the latest spec,
-// and counts the Ready ones of both kinds. Holds the lock.
+// generations splits the serving replicas into old and latest, and counts all that are Ready. The
+// caller holds p.mu.
 func (p *Processes) generations() (old, latest []*replica, ready int) {
 	for _, r := range p.serving() {
 		if r.ready {
@@ -65,8 +65,8 @@ func (p *Processes) generations() (old, latest []*replica, ready int) {
 	return old, latest, ready
 }
 
-// shrink ends what is more than wanted of the latest spec: those first that are
-// not there yet, then the youngest. Holds the lock.
+// shrink removes surplus replicas of the latest generation: pending replacements first, then the
+// newest. The caller holds p.mu.
 func (p *Processes) shrink(latest []*replica) {
 	surplus := len(latest) + p.awaited - p.spec.Replicas
 	if surplus <= 0 {
@@ -79,7 +79,7 @@ func (p *Processes) shrink(latest []*replica) {
 	}
 }
 
-// start starts a replica of the spec. Holds the lock.
+// start starts one replica with the desired spec. The caller holds p.mu.
 func (p *Processes) start() {
 	name := fmt.Sprintf("istiod-%d", p.next)
 	got, err := p.cfg.Ports(3)
@@ -106,7 +106,7 @@ func (p *Processes) start() {
 	p.tasks.Go(func() { p.reap(r) })
 }
 
-// launch starts the process of a replica, inside of its limit.
+// launch starts a replica's process, in a cgroup if it has a CPU limit.
 func (p *Processes) launch(r *replica, spec process.Spec) (err error) {
 	if r.group, err = confine(cpumodel.Limit(p.spec.CPULimit), &spec); err != nil {
 		return err
@@ -117,8 +117,8 @@ func (p *Processes) launch(r *replica, spec process.Spec) (err error) {
 	return nil
 }
 
-// take takes replicas away: out of the sight of new connections first, all of
-// them, and then by a signal. Holds the lock.
+// terminate removes all given replicas from the ready endpoints and then signals them. The caller
+// holds p.mu.
 func (p *Processes) take(how string, doomed ...*replica) {
 	if len(doomed) == 0 {
 		return
@@ -134,7 +134,7 @@ func (p *Processes) take(how string, doomed ...*replica) {
 	p.publish()
 	for _, r := range doomed {
 		if sig, ok := signals[how]; ok {
-			_ = r.process.Ask(sig) // it may have ended by itself: that is noticed in reap
+			_ = r.process.Ask(sig) // reap handles a process that has already exited
 		}
 		switch how {
 		case "SIGSTOP":
@@ -145,7 +145,7 @@ func (p *Processes) take(how string, doomed ...*replica) {
 	}
 }
 
-// insist kills a replica that does not end when it is told to.
+// killAfterGrace sends SIGKILL if a replica is still running after the grace period.
 func (p *Processes) insist(r *replica) {
 	select {
 	case <-r.process.Done():
@@ -155,7 +155,7 @@ func (p *Processes) insist(r *replica) {
 	}
 }
 
-// reap sees a replica to its end.
+// reap waits for a replica to exit, records that and reconciles.
 func (p *Processes) reap(r *replica) {
 	<-r.process.Done()
 	at := p.cfg.Now()
@@ -168,16 +168,15 @@ func (p *Processes) reap(r *replica) {
 		p.event(r, recording.ReplicaUnready, at)
 	}
 	p.event(r, recording.ReplicaGone, at)
-	if err := r.process.Err(); r.how == "" && err != nil { // none: it ended with its cluster
+	if err := r.process.Err(); r.how == "" && err != nil { // err is nil if the cluster's shutdown killed it
 		p.fail(err)
 	}
-	_ = r.release() // what stays is swept when the next group is made
+	_ = r.release() // a leftover cgroup is removed by the next cgroup.New
 	p.publish()
 	p.reconcile()
 }
 
-// probe looks at a replica's readiness until ctx ends. Without a look there is no
-// way to know: istiod says it over HTTP only.
+// probe polls a replica's readiness until ctx ends. istiod exposes it only over HTTP.
 func (p *Processes) probe(ctx context.Context, r *replica, url string) {
 	tick := p.cfg.Clock.NewTicker(probeInterval)
 	defer tick.Stop()
@@ -216,11 +215,11 @@ func (p *Processes) isReady(ctx context.Context, url string) bool {
 		return false
 	}
 	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, resp.Body) // the connection is used again
+	_, _ = io.Copy(io.Discard, resp.Body) // drain so that the connection is reused
 	return resp.StatusCode == http.StatusOK
 }
 
-// see takes in what a look at a replica showed.
+// setReady records a change in a replica's readiness and reconciles.
 func (p *Processes) see(ctx context.Context, r *replica, ready bool, at time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -241,7 +240,7 @@ func (p *Processes) event(r *replica, what recording.ReplicaEvent, at time.Durat
 	p.cfg.Event(recording.Replica{Name: r.name, Event: what, AtNS: int64(at), How: r.how})
 }
 
-// publish tells who connects, and who waits. Holds the lock.
+// publish reports the ready endpoints and wakes waiters. The caller holds p.mu.
 func (p *Processes) publish() {
 	var ready []Endpoint
 	for _, r := range p.replicas {
@@ -253,13 +252,13 @@ func (p *Processes) publish() {
 	p.wake()
 }
 
-// wake wakes those who wait for a change. Holds the lock.
+// wake wakes goroutines that wait for a change. The caller holds p.mu.
 func (p *Processes) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
-// fail ends the run, once. Holds the lock.
+// fail aborts the run on the first error. The caller holds p.mu.
 func (p *Processes) fail(err error) {
 	if p.closed || p.err != nil {
 		return

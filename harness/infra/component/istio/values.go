@@ -8,15 +8,15 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// baseValues leave out the validating webhook, which belongs to the default
-// revision (templates/defaultrevision-validatingwebhookconfiguration.yaml, 1.31).
+// baseValues returns the base chart's values. They disable the default revision's validating
+// webhook (templates/defaultrevision-validatingwebhookconfiguration.yaml, 1.31).
 func baseValues() map[string]any {
 	return map[string]any{"defaultRevision": ""}
 }
 
-// values are those of the istiod chart: no injector, no webhooks, no telemetry
-// and no gateways, since nothing in a drill uses them; a number of replicas that
-// nothing but the drill changes; and the PodDisruptionBudget as upstream has it.
+// values returns the istiod chart's values. They disable autoscaling and the features that drills
+// do not use: the injector, webhooks, telemetry and gateways. The upstream PodDisruptionBudget is
+// kept.
 func (c Config) values() map[string]any {
 	env := map[string]any{
 		"INJECT_ENABLED":                                 "false",
@@ -35,7 +35,7 @@ func (c Config) values() map[string]any {
 		"env":                env,
 		"extraContainerArgs": anySlice(c.Args),
 		"telemetry":          map[string]any{"enabled": false},
-		// OFF as a word: the chart writes it into a file of YAML 1.1.
+		// The chart writes this string to a YAML 1.1 file.
 		"meshConfig": map[string]any{"ingressControllerMode": "OFF"},
 		"global": map[string]any{
 			"imagePullPolicy":              string(c.PullPolicy),
@@ -51,8 +51,8 @@ func (c Config) values() map[string]any {
 	return merge(values, c.Values)
 }
 
-// resources are written as the chart reads them. A machine that runs a whole
-// cluster has no half a CPU and 2 GiB to set aside for istiod, as the chart wants.
+// resources converts r to chart values. The default requests are small, because a machine that runs
+// a whole cluster cannot reserve the chart's 500m CPU and 2 GiB.
 func resources(r corev1.ResourceRequirements) map[string]any {
 	if len(r.Requests) == 0 {
 		r.Requests = corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(10, resource.DecimalSI), corev1.ResourceMemory: resource.MustParse("64Mi")}

@@ -1,5 +1,4 @@
-// Package image makes container images from files, without a container engine.
-// The same files make the same digests: times are fixed, entries are sorted, and
-// layers are not compressed, since nothing of ours crosses a network and every
-// node would have to unpack them again.
+// Package image builds reproducible container images from files, without a container engine.
+// Timestamps are fixed and entries are sorted. Layers are not compressed, because the images are
+// loaded locally and every node would have to decompress them.
 package image

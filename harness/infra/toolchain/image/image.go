@@ -17,10 +17,10 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// Path is where programs are looked for in an image.
+// PathEnv is the PATH environment variable for images.
 const Path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// New makes an image of layers, for this machine's platform.
+// New returns a Linux image with the given layers, for this machine's architecture.
 func New(cfg v1.Config, layers ...v1.Layer) (v1.Image, error) {
 	base := mutate.MediaType(mutate.ConfigMediaType(empty.Image, types.OCIConfigJSON), types.OCIManifestSchema1)
 	img, err := mutate.AppendLayers(base, layers...)
@@ -37,8 +37,7 @@ func New(cfg v1.Config, layers ...v1.Layer) (v1.Image, error) {
 	return mutate.ConfigFile(img, file)
 }
 
-// WriteDocker writes an archive for docker load (and its likes), which give the
-// image the name ref.
+// WriteDocker writes img as an archive for `docker load`, tagged as ref.
 func WriteDocker(file, ref string, img v1.Image) error {
 	tag, err := name.NewTag(ref)
 	if err != nil {
@@ -47,8 +46,8 @@ func WriteDocker(file, ref string, img v1.Image) error {
 	return tarball.WriteToFile(file, tag, img)
 }
 
-// WriteOCI writes an OCI archive for ctr images import, which gives the image
-// the name ref. Unlike docker's archive it keeps the digest of the manifest.
+// WriteOCI writes img as an OCI archive for `ctr images import`, tagged as ref. Unlike Docker's
+// format, it preserves the manifest digest.
 func WriteOCI(file, ref string, img v1.Image) (err error) {
 	f, err := os.Create(file)
 	if err != nil {
@@ -84,7 +83,7 @@ func (a *archive) image(ref string, img v1.Image) error {
 	index, err := json.Marshal(v1.IndexManifest{SchemaVersion: 2, MediaType: types.OCIImageIndex, Manifests: []v1.Descriptor{{
 		MediaType: types.OCIManifestSchema1, Digest: digest, Size: int64(len(manifest)),
 		Platform: &v1.Platform{OS: "linux", Architecture: runtime.GOARCH},
-		// containerd names the image after this one (core/images/archive/reference.go).
+		// containerd takes the image name from this annotation (core/images/archive/reference.go).
 		Annotations: map[string]string{"io.containerd.image.name": ref},
 	}}})
 	if err != nil {

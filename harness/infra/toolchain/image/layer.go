@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// layer is a tar file on disk. Not compressed, its digest is that of its content.
+// layer is an uncompressed tar file on disk, so its digest equals its diff ID.
 type layer struct {
 	path   string
 	digest v1.Hash
@@ -27,7 +27,8 @@ func (l *layer) Uncompressed() (io.ReadCloser, error) { return os.Open(l.path) }
 func (l *layer) Size() (int64, error)                 { return l.size, nil }
 func (l *layer) MediaType() (types.MediaType, error)  { return types.OCIUncompressedLayer, nil }
 
-// Layer writes the tree to a file, which has to stay as long as the layer is used.
+// WriteLayer writes the tree to file and returns it as a layer. The file must exist for as long as
+// the layer is used.
 func (t *Tree) Layer(file string) (_ v1.Layer, err error) {
 	f, err := os.Create(file)
 	if err != nil {
@@ -54,7 +55,7 @@ func (t *Tree) Layer(file string) (_ v1.Layer, err error) {
 	return &layer{path: file, digest: digest, size: size}, nil
 }
 
-// LayerFile is a layer that Tree.Layer once wrote.
+// OpenLayer returns the layer in a file written by Tree.WriteLayer.
 func LayerFile(file string) (v1.Layer, error) {
 	f, err := os.Open(file)
 	if err != nil {

@@ -11,9 +11,8 @@ import (
 	"strings"
 )
 
-// Programs adds programs of a root file system with everything that they need
-// to run: what their links point to, their loader and their libraries. Patterns
-// name further files, e.g. plugins.
+// AddPrograms adds programs from the file system at root, with their symlink targets, dynamic
+// loader and shared libraries. patterns selects additional files, such as plugins.
 func (t *Tree) Programs(root string, programs []string, patterns ...string) error {
 	c := t.closure(root)
 	for _, p := range programs {
@@ -39,7 +38,8 @@ func (t *Tree) Programs(root string, programs []string, patterns ...string) erro
 	return nil
 }
 
-// Libraries adds of a root file system the loaders and libraries of programs that lie elsewhere.
+// AddLibraries adds the dynamic loader and shared libraries that programs need, from the file
+// system at root. It does not add the programs.
 func (t *Tree) Libraries(root string, programs []string) error {
 	c := t.closure(root)
 	for _, p := range programs {
@@ -51,7 +51,7 @@ func (t *Tree) Libraries(root string, programs []string) error {
 }
 
 func (t *Tree) closure(root string) closure {
-	// With /usr merged, the loader's name begins with a link.
+	// With a merged /usr, the loader's path starts with a symlink.
 	for _, dir := range []string{"lib", "lib64", "bin", "sbin"} {
 		if to, err := os.Readlink(filepath.Join(root, dir)); err == nil {
 			t.Link(dir, to)
@@ -60,7 +60,7 @@ func (t *Tree) closure(root string) closure {
 	return closure{tree: t, root: root, done: map[string]bool{}}
 }
 
-// closure follows links and libraries.
+// closure adds files to a tree together with their symlink targets and libraries.
 type closure struct {
 	tree *Tree
 	root string
@@ -121,11 +121,11 @@ func (c *closure) resolveDir(name string) (string, error) {
 	return path.Join(join("", to), rest), nil
 }
 
-// libraries adds what a dynamically linked file asks for.
+// libraries adds the loader and shared libraries that an ELF file needs.
 func (c *closure) libraries(name, file string) error {
 	f, err := elf.Open(file)
 	if err != nil {
-		return nil // a script or a table
+		return nil // not an ELF file
 	}
 	defer f.Close()
 	if loader := interpreter(f); loader != "" {
@@ -133,8 +133,8 @@ func (c *closure) libraries(name, file string) error {
 			return fmt.Errorf("%s: its loader: %w", name, err)
 		}
 	}
-	// The first section is none by definition. In conda-forge's programs patchelf has written a
-	// segment's header over it, which reads as a dynamic section.
+	// Section 0 must be SHT_NULL. In conda-forge's binaries, patchelf overwrites it with a segment
+	// header that parses as a dynamic section.
 	if len(f.Sections) > 0 {
 		f.Sections[0].Type = elf.SHT_NULL
 	}

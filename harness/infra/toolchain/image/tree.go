@@ -16,21 +16,21 @@ import (
 	"time"
 )
 
-// epoch is the time of every file in every image.
+// epoch is the fixed timestamp of all files and images.
 var epoch = time.Unix(0, 0).UTC()
 
-// Tree is the content of a layer: files by their path, without a leading slash.
-// What is added later replaces what was there.
+// Tree holds the files of a layer, by path without a leading slash. Adding a path again replaces
+// the earlier entry.
 type Tree struct{ entries map[string]entry }
 
 // entry is a file of a tree: its header, and where its bytes come from.
 type entry struct {
 	header tar.Header
-	source string // path on this machine; empty: data
+	source string // local path; if empty, data holds the content
 	data   []byte
 }
 
-// NewTree is empty.
+// NewTree returns an empty Tree.
 func NewTree() *Tree { return &Tree{entries: map[string]entry{}} }
 
 func (t *Tree) put(name string, e entry) {
@@ -42,22 +42,22 @@ func (t *Tree) put(name string, e entry) {
 	t.entries[name] = e
 }
 
-// Data adds a file with the given content.
+// AddData adds a file with the given content.
 func (t *Tree) Data(name string, mode fs.FileMode, data []byte) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeReg, Mode: int64(mode.Perm()), Size: int64(len(data))}, data: data})
 }
 
-// Link adds a symbolic link.
+// AddSymlink adds a symbolic link.
 func (t *Tree) Link(name, to string) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeSymlink, Mode: 0o777, Linkname: to}})
 }
 
-// Dir adds a directory. Directories above files need no mention.
+// AddDir adds a directory. Parent directories are added automatically.
 func (t *Tree) Dir(name string, mode fs.FileMode) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeDir, Mode: int64(mode.Perm())}})
 }
 
-// File adds a regular file of this machine, or what a link points to.
+// AddFile adds the local file source under name, following symlinks.
 func (t *Tree) File(name string, mode fs.FileMode, source string) error {
 	info, err := os.Stat(source)
 	if err != nil {
@@ -70,11 +70,10 @@ func (t *Tree) File(name string, mode fs.FileMode, source string) error {
 	return nil
 }
 
-// Root adds a root file system as it is, with owners, modes, links and hard
-// links. Sockets and pipes are left out, and what skip says; of a directory that
-// is skipped, everything below it too.
+// AddRootFS adds all files under dir, preserving owners, modes, symlinks and hard links. It omits
+// sockets, pipes, and files or directories for which skip returns true.
 func (t *Tree) Root(dir string, skip func(name string) bool) error {
-	first := map[uint64]string{} // by inode, of files with several names
+	first := map[uint64]string{} // first path of each hard-linked inode
 	return filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -127,7 +126,7 @@ func (t *Tree) rootEntry(file, name string, first map[uint64]string) error {
 	return nil
 }
 
-// write writes the tree as a tar file: sorted, with all directories above.
+// write writes the tree as a sorted tar archive, including parent directories.
 func (t *Tree) write(w io.Writer) error {
 	all := maps.Clone(t.entries)
 	for name := range t.entries {

@@ -1,4 +1,4 @@
-// talker writes numbered lines to both of its streams, and ends.
+// Command talker prints numbered lines and exits with a given code.
 package main
 
 import (
