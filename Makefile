@@ -81,7 +81,8 @@ test-random: build
 # Packages whose goroutines share memory. Programs that they start have no race detector.
 test-race: TIER = long
 test-race: components
-	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/infra/cluster/... ./harness/infra/component/... \
+	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/workflow/executor ./harness/workflow/progress ./harness/workflow/lookup ./harness/workflow/upgrade \
+	  ./harness/infra/cluster/... ./harness/infra/component/... \
 	  ./harness/workflow/engine ./harness/infra/process ./harness/recording/recorder ./harness/recording ./harness/scenario/driver ./harness/workflow/suite ./harness/infra/toolchain ./harness/infra/traffic/...
 
 # Clusters of real nodes and the components in them, one package after the other: two
