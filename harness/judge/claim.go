@@ -89,7 +89,7 @@ type Prediction struct {
 	TablesFirst bool
 }
 
-// DescribeSeries returns the description and unit of a series, or "" if it is not defined.
+// Counted returns the description and unit of a series, or "" if it is not defined.
 func (p Prediction) Counted(name string) string {
 	i := slices.IndexFunc(p.Definitions, func(d series.Definition) bool { return d.Name == name })
 	if i < 0 {

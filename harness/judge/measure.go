@@ -41,9 +41,9 @@ type Delay struct {
 	Name string
 	// From names the series of the weight, in percent.
 	From string
-	// To names the series that follows From. It is empty if Responses is set.
+	// To names the series that follows From. It is empty if Answers is set.
 	To string
-	// Responses selects the requests that the weight applies to. A single response reveals only a
+	// Answers selects the requests that the weight applies to. A single response reveals only a
 	// change from 0 or from 100, and only if the request rate is high enough.
 	Answers *Aim
 	// Within is the longest time to wait for a change to arrive.

@@ -55,7 +55,7 @@ type Verdict struct {
 	Notes         []string              `json:"notes,omitempty"`
 	Components    []recording.Component `json:"components"`
 	Cluster       recording.Cluster     `json:"cluster"`
-	// Records is the number of records in the recording, and LastedSec is its duration.
+	// Facts is the number of records in the recording, and LastedSec is its duration.
 	Facts     int64   `json:"facts"`
 	LastedSec float64 `json:"lastedSeconds"`
 }

@@ -24,7 +24,7 @@ type Agree struct {
 	Also []string
 	// Limits sets how long each pair of adjacent hops may disagree.
 	Limits Limits
-	// SlidingWindow is the period over which a share is counted; the default is 1 s. For weights
+	// Over is the sliding window in which a share is counted; the default is 1 s. For weights
 	// between 0 and 100 it is also the time resolution of a disagreement.
 	Over time.Duration
 	// Level is the confidence level over all windows (Bonferroni correction). It defaults to
@@ -37,7 +37,7 @@ type Agree struct {
 }
 
 // LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
-// (Write), from there to istiod's clients (Deliver), and from there to responses (Response).
+// (Write), from there to istiod's clients (Deliver), and from there to responses (Answer).
 type Limits struct{ Write, Deliver, Answer time.Duration }
 
 // Disagreement is a period in which two adjacent hops had different weights for longer than their

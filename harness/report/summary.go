@@ -12,7 +12,7 @@ import (
 // whether that was safe. They are separate because a run can be "as predicted, unsafe".
 type Answers struct{ Predicted, Safe string }
 
-// Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safety is "" if it is
+// Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safe is "" if it is
 // unknown.
 const (
 	predicted   = "as predicted"
@@ -22,13 +22,13 @@ const (
 	unsafe      = "unsafe"
 )
 
-// predictionLabels returns the values of Summary.Prediction, worst first.
+// predictionLabels returns the values of Summary.Predicted, worst first.
 func severity() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
 }
 
-// Summarize derives Prediction from a run's claims and Safety from its guards. An invalid run has
-// no Safety. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
+// Summarize derives Predicted from a run's claims and Safe from its guards. An invalid run has
+// no Safe. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
 // although it was predicted safe counts as a wrong prediction.
 func AnswersOf(v judge.Verdict) Answers {
 	claims, guards := tallyClaims(v), tallyGuards(v)

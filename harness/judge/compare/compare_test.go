@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// runSpec describes a run in text. Each line is a series with its VALUE@SECOND points, "step NAME
+// seriesList describes a run in text. Each line is a series with its VALUE@SECOND points, "step NAME
 // FROM..TO", "claim ID PREDICTED OBSERVED STATUS about SERIES,...", or "guard ID EXPECTED WORST
 // STATUS". A guard's limit is 1.
 type told string

@@ -89,7 +89,7 @@ func trajectoryOf(r Run) trajectory {
 	return t
 }
 
-// trajectorySeries returns the event series and API object series that the run's claims, guards and
+// seriesList returns the event series and API object series that the run's claims, guards and
 // chart use. Sampled measurements (load, shares, connections) have no discrete transitions, so they
 // are compared only through claims and guards.
 func told(r Run) []string {

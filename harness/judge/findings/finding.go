@@ -37,7 +37,7 @@ type Finding struct {
 	// reports that other releases inherit the same line.
 	Decided Place `json:"decided"`
 	Shared  bool  `json:"shared,omitempty"`
-	// ReproduceArgs are the reckon arguments that reproduce the finding on the real controller.
+	// Run holds the reckon arguments that reproduce the finding on the real controller.
 	Run []string `json:"run,omitempty"`
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
@@ -114,7 +114,7 @@ type Edit struct {
 	// Field is a path such as "spec.strategy.canary.steps", and Current is its value.
 	Field string `json:"field"`
 	Now   string `json:"now"`
-	// ExactField is the offending element of Field: "spec.strategy.canary.steps[2]".
+	// At is the offending element of Field: "spec.strategy.canary.steps[2]".
 	At string `json:"at"`
 	// Instruction describes the change to the user.
 	Do string `json:"do"`
