@@ -79,7 +79,7 @@ type Cluster struct {
 
 // Names used by runs that execute inside a pod.
 const (
-	// RanInKey is the key in Cluster.Details that names the pod and node of the run.
+	// RanInKey is the key in Cluster.Facts that names the pod and node of the run.
 	RanIn = "ran in"
 	// PodSampler is the sampler whose late ticks show that the pod was starved of CPU.
 	PodSampler = "pod"
@@ -151,7 +151,7 @@ type Sample struct {
 }
 
 // Traffic holds the results of the requests that a load client scheduled in one interval. Each
-// request is counted in Responses or Failures. A client's intervals are contiguous, so a missing
+// request is counted in Answers or Failures. A client's intervals are contiguous, so a missing
 // Seq means lost data. The record arrives after the interval's last request has finished.
 type Traffic struct {
 	// Client names the client: "grpc" or "http".

@@ -337,7 +337,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// FuzzFacts checks that the fast path agrees with encoding/json on every line that it accepts.
+// FuzzRecords checks that the fast path agrees with encoding/json on every line that it accepts.
 func FuzzFacts(f *testing.F) {
 	for _, fact := range sample {
 		text, err := json.Marshal(fact)

@@ -82,7 +82,7 @@ func (w *Writer) Err() error {
 	return w.err
 }
 
-// RecordCount returns the number of records written so far.
+// Facts returns the number of records written so far.
 func (w *Writer) Facts() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()

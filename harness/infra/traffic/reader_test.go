@@ -298,7 +298,7 @@ func TestAReaderThatFailsIsNotABrokenRecord(t *testing.T) {
 	}
 }
 
-// FuzzTap checks that any input yields only consistent records.
+// FuzzOutputReader checks that any input yields only consistent records.
 func FuzzTap(f *testing.F) {
 	s := new(script).stream(Stream{AtNS: at(0), Up: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
 		stream(Stream{AtNS: at(1100)}).stream(Stream{AtNS: at(1150), Up: true}).bin(1).end(2)

@@ -78,7 +78,7 @@ type Attempt struct {
 type Absence struct {
 	Proxy    string
 	From, To time.Duration
-	// Reconnected is true if the period ended with a connection, and false if the proxy or the
+	// Over is true if the period ended with a connection, and false if the proxy or the
 	// recording stopped first.
 	Over bool
 	// Rejects is the number of failed attempts.

@@ -13,7 +13,7 @@ import (
 // each event time at which the value changes.
 type FromFleet struct {
 	Value FleetValue
-	// Window is the length of the sliding window that MeshState.Last covers. 0 covers all events so
+	// Over is the length of the sliding window that MeshState.Last covers. 0 covers all events so
 	// far.
 	Over time.Duration
 	// Every replaces the sliding window with fixed intervals of this length from t = 0. The series

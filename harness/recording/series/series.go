@@ -157,7 +157,7 @@ type Set struct {
 	lateness []Lateness
 	// End is when the recorder stopped.
 	End time.Duration
-	// Records is the number of records in the recording.
+	// Facts is the number of records in the recording.
 	Facts int64
 }
 

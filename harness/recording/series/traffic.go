@@ -11,7 +11,7 @@ import (
 )
 
 // FromTraffic defines a state series over a load client's results, with a point at the end of each
-// interval. Window is the period that a point covers: 0 for that interval alone, Cumulative for
+// interval. Over is the period that a point covers: 0 for that interval alone, Cumulative for
 // everything so far, or the length of a sliding window. A window that is not yet full or has
 // missing intervals yields no point.
 type FromTraffic struct {
@@ -24,7 +24,7 @@ type FromTraffic struct {
 	Punctual bool
 }
 
-// Cumulative is the FromTraffic.Window that covers everything since the client started.
+// Cumulative is the FromTraffic.Over that covers everything since the client started.
 const Cumulative = time.Duration(-1)
 
 // TrafficValue computes a value from aggregated requests. ok is false if the value is undefined,

@@ -101,7 +101,7 @@ func TestAnAnswerIsReadOffTheWire(t *testing.T) {
 	}
 }
 
-// FuzzAnswer checks that parse never panics and agrees with proto.Unmarshal.
+// FuzzResponse checks that parse never panics and agrees with proto.Unmarshal.
 func FuzzAnswer(f *testing.F) {
 	f.Add(encoded(f, &discovery.DeltaDiscoveryResponse{TypeUrl: clusterType, Nonce: "n", Resources: []*discovery.Resource{
 		{Name: "c", Resource: packed(f, &cluster.Cluster{Name: "c", ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS}})},
@@ -295,7 +295,7 @@ func TestOrdersThatMakeNoSenseAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzOrders checks that every accepted command is valid.
+// FuzzCommands checks that every accepted command is valid.
 func FuzzOrders(f *testing.F) {
 	f.Add(`{"ready":["a=127.0.0.1:1"]}` + "\n" + `{"grow":3,"over":"1s"}`)
 	f.Add(`{"ready":null}`)
@@ -336,8 +336,8 @@ func TestWrongFlagsAreNamedAllAtOnce(t *testing.T) {
 	}
 }
 
-// BenchmarkAnswer parses a response with 2000 clusters of 300 bytes each, as every proxy in a large
-// mesh does on connecting.
+// BenchmarkResponse parses a response with 2000 clusters of 300 bytes each, as every proxy in a
+// large mesh does on connecting.
 func BenchmarkAnswer(b *testing.B) {
 	var large discovery.DeltaDiscoveryResponse
 	large.TypeUrl = clusterType
