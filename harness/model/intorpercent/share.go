@@ -1,4 +1,5 @@
-// Package intorpercent is Kubernetes' int-or-percent: "2" pods, or "25%" of some total.
+// Package intorpercent implements the Kubernetes values that are either a count (2) or a percentage
+// ("25%").
 package intorpercent
 
 import (
@@ -8,15 +9,14 @@ import (
 	"strings"
 )
 
-// A Share is a number of things, or a percentage of a total.
+// IntOrPercent is an absolute number or a percentage of a total.
 type Share struct {
 	Value   int
 	Percent bool
 }
 
-// Of is the share of a total. A percentage that is not whole goes up or down; a number
-// ignores the total. k8s.io/apimachinery/pkg/util/intstr/intstr.go (v0.37.2),
-// GetScaledValueFromIntOrPercent.
+// Resolve returns the absolute value for the given total, rounding a percentage up or down. See
+// GetScaledValueFromIntOrPercent in k8s.io/apimachinery/pkg/util/intstr/intstr.go (v0.37.2).
 func (s Share) Of(total int, roundUp bool) int {
 	if !s.Percent {
 		return s.Value
@@ -27,7 +27,7 @@ func (s Share) Of(total int, roundUp bool) int {
 	return s.Value * total / 100
 }
 
-// String writes it as in a manifest.
+// String formats the value as in a manifest.
 func (s Share) String() string {
 	if s.Percent {
 		return strconv.Itoa(s.Value) + "%"
@@ -35,8 +35,8 @@ func (s Share) String() string {
 	return strconv.Itoa(s.Value)
 }
 
-// Parse reads "2" or "25%". The API refuses negative values and more than 100%, and so
-// does Parse.
+// Parse parses "2" or "25%". Like the API server, it rejects negative values and percentages above
+// 100.
 func Parse(text string) (Share, error) {
 	digits, percent := strings.CutSuffix(text, "%")
 	n, err := strconv.Atoi(digits)
@@ -68,5 +68,5 @@ func (s *Share) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// ParamType names the form for lists of parameters.
+// ParamType returns the type name shown in parameter lists.
 func (Share) ParamType() string { return "number or %" }

@@ -1,8 +1,8 @@
-// Package k8supgrade says what a new release of Kubernetes' controller manager does to
-// workloads that an older one left, and that nobody touches. It is pure.
+// Package k8supgrade predicts what an upgrade of kube-controller-manager does to unchanged
+// workloads. It does no I/O.
 //
-// Most releases do nothing. What is here was read at the tags that the bases name, and
-// seen on real control planes: v1.31.4 to v1.32.3, to v1.33.4, to v1.34.0 and v1.34.3.
+// Most upgrades have no effect. The exceptions come from the cited source code and were observed on
+// real control planes: v1.31.4 to v1.32.3, to v1.33.4, to v1.34.0 and v1.34.3.
 package k8supgrade
 
 import (
@@ -13,42 +13,42 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// Workload is what of an object decides.
+// Workload holds the fields of an object that determine an upgrade's effect.
 type Workload struct {
-	// Kind is such as StatefulSet.
+	// Kind is the object's kind, such as StatefulSet.
 	Kind string `json:"kind"`
-	// Replicas are the pods of a StatefulSet; those below Partition are not updated, and
-	// with OnDelete none is.
+	// Replicas, Partition and OnDelete apply to a StatefulSet. Pods below Partition are not
+	// updated, and with OnDelete no pod is.
 	Replicas  int  `json:"replicas,omitempty"`
 	Partition int  `json:"partition,omitempty"`
 	OnDelete  bool `json:"onDelete,omitempty"`
 }
 
-// Effect is what becomes of a workload.
+// Effect is what an upgrade does to a workload.
 type Effect string
 
 // The effects.
 const (
 	Untouched Effect = "untouched"
-	// Revised: it gets a new ControllerRevision, and no pod changes.
+	// Revised means that the workload gets a new ControllerRevision, but no pod changes.
 	Revised Effect = "revised"
-	// Restarted: it gets a new one, and pods are replaced.
+	// Restarted means that the workload gets a new ControllerRevision and pods are replaced.
 	Restarted Effect = "restarted"
 )
 
-// Outcome is an effect with its reason.
+// Outcome is an Effect with its explanation.
 type Outcome struct {
 	Effect Effect
-	// Pods are how many are replaced.
+	// Pods is the number of replaced pods.
 	Pods int
-	// Why and Advice are for people, "" of what is untouched.
+	// Why and Advice are messages for the user. Both are empty for Untouched.
 	Why, Advice string
 	Basis       []string
 }
 
-// The releases between which a template's creationTimestamp is written as null no more
-// (apimachinery v0.34.0, ObjectMeta), and those in which a StatefulSet's revisions are
-// compared byte by byte all the same.
+// withoutNull is the first release that omits a template's null creationTimestamp (apimachinery
+// v0.34.0, ObjectMeta). semantic is the first that no longer compares StatefulSet revisions byte by
+// byte.
 const (
 	withoutNull = "v1.34.0"
 	semantic    = "v1.34.2"
@@ -56,8 +56,7 @@ const (
 
 const null = "v1.34 no longer writes the template's creationTimestamp: null, so the template seems to be another one"
 
-// Over is what a workload goes through when the controller manager of a release takes the
-// place of an older one.
+// Predict returns the effect on w of upgrading the controller manager between two releases.
 func Over(w Workload, from, to string) Outcome {
 	if semver.Compare(from, withoutNull) >= 0 || semver.Compare(to, withoutNull) < 0 {
 		return Outcome{Effect: Untouched}

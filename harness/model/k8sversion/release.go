@@ -1,13 +1,13 @@
-// Package k8sversion says which releases of Kubernetes were read for the models of its own
-// controllers, and which group of releases with the same behaviour a version is in.
+// Package k8sversion lists the Kubernetes releases whose source was reviewed for the controller
+// models, and maps a version to a group of releases with the same behaviour.
 //
-// To add a release, compare it with the nearest one in read, function by function:
+// To add a release, compare it function by function with the nearest one in reviewed:
 // pkg/controller/{deployment,replicaset,statefulset,history,disruption,podautoscaler},
 // pkg/controller/controller_utils.go, pkg/registry/core/pod/storage/eviction.go,
-// pkg/registry/apps/statefulset/strategy.go, pkg/api/v1/pod/util.go, and in
-// pkg/features/kube_features.go the defaults of the gates that rules name. Where no answer
-// of a model changes, one entry is all it takes. Where one does, that model gets a group
-// that begins with the release.
+// pkg/registry/apps/statefulset/strategy.go, pkg/api/v1/pod/util.go, and the defaults in
+// pkg/features/kube_features.go of the feature gates that the rules mention. If no prediction
+// changes, add one entry. Otherwise, also give the affected model a group that starts with the
+// release.
 package k8sversion
 
 import (
@@ -16,7 +16,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// read lists the releases whose sources were read, or compared with one that was.
+// reviewed lists the releases whose source was read, directly or by comparison.
 var read = map[string]bool{
 	"v1.29.4": true, "v1.29.6": true,
 	"v1.30.3": true, "v1.30.4": true, "v1.30.14": true,
@@ -39,9 +39,10 @@ func IsConfirmed(version string) bool {
 	return group == 0
 }
 
-// Find says in which group a version such as "v1.37.2" is, and whether it was read. The
-// groups after the first begin with these releases, the oldest first; a release candidate
-// is in the group of its release. What is no version, such as a directory, is in the last.
+// FindGroup returns the group index of a version such as "v1.37.2", and whether its source was
+// reviewed. groupStarts lists the first release of every group but the oldest, in order. A release
+// candidate belongs to its release's group, and a non-version, such as a directory, to the last
+// group.
 func Find(version string, begins ...string) (group int, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	if !semver.IsValid(v) {

@@ -1,11 +1,12 @@
-// Package kubeproxy says among which pods of a Service a connection is led when:
-// those of the rules that kube-proxy wrote last, from what it knew when it began
-// to write them. Both are behind the pods' readiness: the first change after a
-// pause is written at once, and those that follow a second after that was done
-// (minSyncPeriod), as long as writing takes later. Before Kubernetes 1.34 two could follow
-// each other at once, and the second counted from the begin.
+// Package kubeproxy reconstructs which pods of a Service received new connections at each time.
+// Connections follow the rules that kube-proxy last wrote, which reflect the endpoints known at the
+// start of that sync.
 //
-// What it was told is in the EndpointSlices, when it wrote in its log.
+// The rules lag behind pod readiness. The first change after an idle period is synced at once;
+// later ones wait until a second after the previous sync ended (minSyncPeriod). Before Kubernetes
+// 1.34, two syncs could run back to back, and the period counted from the start of a sync.
+//
+// The endpoints come from recorded EndpointSlices, and the sync times from kube-proxy's log.
 package kubeproxy
 
 import (
@@ -17,43 +18,43 @@ import (
 // Component is the name of kube-proxy's log in recordings.
 const Component = "kube-proxy"
 
-// MinSyncPeriod is between the end of one writing and the begin of the next: the
-// default, and kind's own (pkg/proxy/apis/config/v1alpha1/defaults.go:66, v1.37.2;
+// MinSyncPeriod is the minimum time from the end of one sync to the start of the next. It is the
+// default of both kube-proxy and kind (pkg/proxy/apis/config/v1alpha1/defaults.go:66, v1.37.2;
 // pkg/cluster/internal/kubeadm/config.go:309, kind v0.33.0).
 const MinSyncPeriod = time.Second
 
-// Endpoint is a pod as an EndpointSlice has it.
+// Endpoint is a pod's entry in an EndpointSlice.
 type Endpoint struct {
 	Pod                         string
 	Ready, Serving, Terminating bool
 }
 
-// Change is an EndpointSlice of the Service as it was from an instant on, without
-// endpoints once it is deleted.
+// SliceChange is a new version of one of the Service's EndpointSlices. A deleted slice has no
+// endpoints.
 type Change struct {
 	At        time.Duration
 	Slice     string
 	Endpoints []Endpoint
-	// Listed: it was so before that.
+	// Listed is true if the version comes from a list, and so existed before At.
 	Listed bool
 }
 
-// Rules are the pods among which a connection chooses evenly, since some time
-// between From and To and until the next are written. None refuse it.
+// Rules holds the pods that new connections are spread over. The rules take effect between From and
+// To, and last until the next ones. Without pods, connections are refused.
 type Rules struct {
 	From, To time.Duration
 	Pods     []string
 }
 
-// Record is what is known of a Service, each in order of its receipt.
+// ServiceHistory holds a Service's EndpointSlice changes and kube-proxy's log entries, each in
+// order of receipt.
 type Record struct {
 	Changes []Change
 	Said    []Saying
 }
 
-// Usable are the pods that rules lead to: those that are Ready, and if there are
-// none those that end but serve yet (CategorizeEndpoints, pkg/proxy/topology.go:74,
-// v1.37.2; without hints of topology).
+// RoutablePods returns the Ready pods or, if there are none, the terminating pods that are still
+// serving. It ignores topology hints (CategorizeEndpoints, pkg/proxy/topology.go:74, v1.37.2).
 func Usable(all []Endpoint) []string {
 	var ready, ending []string
 	for _, e := range all {
@@ -71,7 +72,7 @@ func Usable(all []Endpoint) []string {
 	return slices.Compact(ready)
 }
 
-// Rules are those that were ever written, one after the other.
+// Rules returns every version of the rules that kube-proxy wrote, in order.
 func (r Record) Rules() ([]Rules, error) {
 	changes, err := r.told()
 	if err != nil {
@@ -98,11 +99,11 @@ func (r Record) Rules() ([]Rules, error) {
 	return out, nil
 }
 
-// writing is one round of syncProxyRules. It takes in what it was told of as soon as it
-// begins (pkg/proxy/iptables/proxier.go:653, v1.37.2).
+// ruleSync is one call of syncProxyRules, which picks up pending endpoint changes when it starts
+// (pkg/proxy/iptables/proxier.go:653, v1.37.2).
 type writing struct{ begin, writes, done time.Duration }
 
-// writings are the rounds that were done and did not fail.
+// successfulSyncs returns the syncs that completed without an error.
 func (r Record) writings() []writing {
 	var out []writing
 	var writes time.Duration
@@ -123,15 +124,15 @@ func (r Record) writings() []writing {
 	return out
 }
 
-// apart is more than lies between kube-proxy and the recorder's learning of one change.
+// maxWatchSkew bounds the difference between when kube-proxy and the recorder see the same change.
 const apart = time.Second
 
-// told are the changes at the times at which kube-proxy said that it was told of
-// one. It does not say of which, and is told of other Services too.
+// receivedChanges returns the changes with the times at which kube-proxy received them. The log
+// does not name the slice and also covers other Services, so entries are matched by time.
 func (r Record) told() ([]Change, error) {
 	out := slices.Clone(r.Changes)
 	for i := 0; i < len(out); i++ {
-		if out[i].Listed { // kube-proxy has long been told
+		if out[i].Listed { // kube-proxy received it long ago
 			continue
 		}
 		end := i + 1
@@ -148,7 +149,7 @@ func (r Record) told() ([]Change, error) {
 	return out, nil
 }
 
-// heard are the times at which kube-proxy was told of a change.
+// notificationTimes returns when kube-proxy logged an EndpointSlice change within the interval.
 func (r Record) heard(from, to time.Duration) []time.Duration {
 	var out []time.Duration
 	for _, s := range r.Said {
@@ -156,12 +157,12 @@ func (r Record) heard(from, to time.Duration) []time.Duration {
 			out = append(out, s.At)
 		}
 	}
-	slices.Sort(out) // lines of two goroutines may change places
+	slices.Sort(out) // lines from different goroutines can be out of order
 	return out
 }
 
-// pair gives each change its time in heard: one after the other, and where more were
-// heard the nearest that leaves enough for the rest.
+// pair assigns each change one of the notification times, in order. If there are spare times, it
+// picks the nearest that leaves enough for the remaining changes.
 func pair(changes []Change, heard []time.Duration) bool {
 	if len(heard) < len(changes) {
 		return false

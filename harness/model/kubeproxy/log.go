@@ -5,34 +5,34 @@ import (
 	"time"
 )
 
-// Verbosity of kube-proxy's log that has all that Parse reads.
+// Verbosity is the kube-proxy log level that Parse needs.
 const Verbosity = 4
 
-// Saying is something that kube-proxy said in its log.
+// LogEntry is a parsed line of kube-proxy's log.
 type Saying struct {
 	At   time.Duration
 	What Word
-	// Took is how long the round was that is Done.
+	// Took is the duration of the sync. Only SyncDone entries set it.
 	Took time.Duration
 }
 
-// Word is what kube-proxy says of its work.
+// LogKind is the type of a LogEntry.
 type Word string
 
 const (
-	// Told: an EndpointSlice of some Service changed.
+	// SliceChanged means that an EndpointSlice of any Service changed.
 	Told Word = "told"
-	// Writes: it hands the rules to the kernel.
+	// WriteStarted means that kube-proxy is passing the rules to the kernel.
 	Writes Word = "writes"
-	// Fails: it could not, and will try again.
+	// SyncFailed means that the write failed and will be retried.
 	Fails Word = "fails"
-	// Done: it has ended, in whatever way.
+	// SyncDone means that the sync ended, successfully or not.
 	Done Word = "done"
 )
 
-// words are the lines' messages, with the verbosity that they need
-// (pkg/proxy/config/config.go:125, 142 and 161, and pkg/proxy/iptables/proxier.go:1373,
-// 660 and 649, v1.37.2).
+// logMessages maps log messages to their kinds. The comments give each message's verbosity
+// (pkg/proxy/config/config.go:125, 142 and 161, and pkg/proxy/iptables/proxier.go:1373, 660 and
+// 649, v1.37.2).
 var words = map[string]Word{
 	"Calling handler.OnEndpointSliceAdd":    Told,   // 4
 	"Calling handler.OnEndpointSliceUpdate": Told,   // 4
@@ -42,9 +42,9 @@ var words = map[string]Word{
 	"SyncProxyRules complete":               Done,   // 2
 }
 
-// Parse reads a line of kube-proxy's log on a node whose clock is UTC, as of a base that
-// is less than half a year away. It is not ok of a line that says nothing of the rules of
-// IPv4.
+// Parse parses a kube-proxy log line from a node whose clock is UTC. The entry's time is relative
+// to base, which must be within half a year because klog omits the year. ok is false for lines
+// unrelated to IPv4 rules.
 func Parse(line string, base time.Time) (said Saying, ok bool) {
 	head, text, found := strings.Cut(line, `] "`)
 	if !found || strings.Contains(text, `ipFamily="IPv6"`) {

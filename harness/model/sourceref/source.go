@@ -1,9 +1,9 @@
-// Package sourceref says where in a component's code a model's rule was read. It is pure.
+// Package sourceref identifies the upstream source lines that a model's rules are based on.
 package sourceref
 
 import "fmt"
 
-// A Basis is where a rule was read.
+// Basis is the upstream file, line and tag that a rule is based on.
 type Basis struct {
 	Source string // path in the component's repository
 	Line   int    // 0 where the version has no such rule
@@ -11,22 +11,22 @@ type Basis struct {
 	Note   string
 }
 
-// A Place is where a rule is written in several releases.
+// Locations holds a rule's file and its line number in each of several releases.
 type Place struct {
 	file, note string
 	lines      []int
 }
 
-// PlaceOf has one line for each release, 0 where it has no such rule.
+// NewLocations takes one line number per release. 0 means that the release does not have the rule.
 func PlaceOf(file, note string, lines ...int) Place { return Place{file, note, lines} }
 
-// At is the basis in one of the releases, whose tag is given too.
+// At returns the Basis for the release with the given index and tag.
 func (p Place) At(release int, tag string) Basis {
 	return Basis{Source: p.file, Line: p.lines[release], Tag: tag, Note: p.note}
 }
 
-// String is such as "pkg/controller/deployment/rolling.go:68 (v1.37.2)", "" for
-// a rule that the version does not have.
+// String returns a reference such as "pkg/controller/deployment/rolling.go:68 (v1.37.2)", or "" if
+// the version does not have the rule.
 func (b Basis) String() string {
 	if b.Source == "" || b.Line == 0 {
 		return ""

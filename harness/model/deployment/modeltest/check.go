@@ -29,7 +29,7 @@ func newState(c Case) *state {
 	return s
 }
 
-// compile turns a line into a check, so that a typing error is found without running.
+// compile turns a line into a check, so that a typo is found at parse time.
 func compile(kind string, words []string) (runFunc, error) {
 	switch kind {
 	case "fenceposts":
@@ -61,7 +61,7 @@ func compileFenceposts(words []string) (runFunc, error) {
 	}, nil
 }
 
-// compilePass reads "writes nothing" or "writes v2 3, v1 8".
+// compileReconcile parses "writes nothing" or "writes v2 3, v1 8".
 func compilePass(words []string) (runFunc, error) {
 	if words[0] != "writes" {
 		return nil, fmt.Errorf("unknown line %q (known: writes)", words[0])
@@ -175,7 +175,7 @@ func compileExplore(words []string) (runFunc, error) {
 	return nil, fmt.Errorf("unknown line %q (known: least, most, pods, unique, enumerated, sizes, ends)", words[0])
 }
 
-// ends is available/wanted of each version, oldest first; "or" between several ends.
+// ends formats the final states as available/desired per version, oldest first, joined by "or".
 func ends(e deployment.Envelope) string {
 	var out []string
 	for _, end := range e.Ends {

@@ -10,8 +10,8 @@ import (
 // settleLimit is far above what any case needs.
 const settleLimit = 50_000
 
-// compileMove reads a move of a play; known is false for a line that checks. After a move
-// the controllers act until nothing changes.
+// compileMove parses a move; known is false if the line is a check. After a move, the controllers
+// run until nothing changes.
 func compileMove(words []string) (run runFunc, known bool, err error) {
 	rest := words[1:]
 	switch words[0] {

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// A Case is one "at" block with the Deployment in force where it stands.
+// Case is one "at" block, with the Deployment spec declared before it.
 type Case struct {
 	File string
 	Line int
@@ -35,7 +35,7 @@ func (c Case) Name() string {
 	return fmt.Sprintf("%s:%d_%s", filepath.Base(c.File), c.Line, c.Kind)
 }
 
-// Check returns what does not hold, each error with file and line.
+// Check runs the case and returns its failures, each with file and line.
 func (c Case) Check() []error {
 	s := newState(c)
 	var errs []error
@@ -152,7 +152,8 @@ func (c *Case) option(word string) (err error) {
 	return err
 }
 
-// annotate reads "5+2": replicas and surge when all ReplicaSets were last scaled; "none".
+// annotate sets the ReplicaSets' annotations from "5+2" (replicas and surge when they were last
+// scaled) or "none".
 func (c *Case) annotate(value string) error {
 	desired, most := deployment.NoAnnotation, deployment.NoAnnotation
 	if value != "none" {
@@ -172,8 +173,7 @@ func (c *Case) annotate(value string) error {
 	return nil
 }
 
-// parseSet reads "v1=8/10": available and wanted pods, or "v1=3/8/10" with the pods that
-// exist between them.
+// parseSet parses "v1=8/10" (available/desired pods) or "v1=3/8/10" (available/existing/desired).
 func parseSet(word string) (deployment.ReplicaSet, error) {
 	name, value, ok := strings.Cut(word, "=")
 	parts := strings.Split(value, "/")
@@ -216,7 +216,7 @@ func parseSpec(words []string) (deployment.Spec, error) {
 	return spec, nil
 }
 
-// maxNumber keeps a typing error from becoming a long run.
+// maxNumber keeps a typo from causing a long run.
 const maxNumber = 10_000
 
 func number(s string) (int, error) {

@@ -24,7 +24,7 @@ func (p *parser) facts(kind string, words []string) (factsFunc, error) {
 	return nil, fmt.Errorf("unknown case %q (known: evictions, status, answer)", kind)
 }
 
-// parseBudgets reads "none", or limits of budgets with a bar between them.
+// parseBudgets parses "none", or PDB settings separated by "|".
 func parseBudgets(words []string) ([]disruption.Budget, error) {
 	if len(words) == 1 && words[0] == "none" {
 		return nil, nil
@@ -58,7 +58,8 @@ func parseBudgets(words []string) ([]disruption.Budget, error) {
 	return budgets, nil
 }
 
-// options reads key=value words into numbers; the last one that is not known is an error.
+// options parses key=value words into numbers and passes other keys to others. A key that neither
+// accepts is an error.
 func options(words []string, numbers map[string]*int, others func(key, value string) bool) error {
 	for _, w := range words {
 		key, value, _ := strings.Cut(w, "=")
@@ -177,7 +178,7 @@ func disruptedPods(n int) map[string]time.Duration {
 	return pods
 }
 
-// answer reads the state of the pod, and a status: "unready healthy=2 desired=2".
+// parseEviction parses a pod state and a PDB status, such as "unready healthy=2 desired=2".
 func answer(budgets []disruption.Budget, words []string) (factsFunc, error) {
 	if len(words) == 0 {
 		return nil, fmt.Errorf("a pod is missing")

@@ -45,7 +45,7 @@ func RunCorpus(t *testing.T, dir string) {
 	}
 }
 
-// A Case is one "at" block: what is computed, and lines that say what it should be.
+// Case is one "at" block: a computation and its expected results.
 type Case struct {
 	file  string
 	line  int
@@ -59,7 +59,7 @@ type want struct {
 	key, text string
 }
 
-// Check returns what does not hold, each error with file and line.
+// Check runs the case and returns its failures, each with file and line.
 func (c Case) Check() error {
 	var errs []error
 	got := c.facts(c.rules)

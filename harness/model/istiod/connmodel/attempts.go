@@ -8,33 +8,34 @@ import (
 	"time"
 )
 
-// An Attempt is one to connect to a replica. How long its parts take is the machine's; the
-// wait for the request limit is the model's, and in none of them.
+// Attempt is one observed attempt to connect to a replica. Its durations depend on the machine.
+// They exclude the wait for the rate limiter, which the model simulates.
 type Attempt struct {
 	Replica int
 	At      time.Duration
-	// Accepted is when the connection was, since At: its age runs from there.
+	// Accepted is the time from At until the replica accepted the connection. The connection's age
+	// starts then.
 	Accepted time.Duration
-	// Held is how long the replica takes from then until it asks its request limit. What the
-	// limit would have admitted meanwhile is lost: it saves up one admission, and no more.
+	// LimiterDelay is the time from acceptance until the replica consults its rate limiter. The
+	// limiter has a burst of 1, so capacity unused in the meantime is lost.
 	Held time.Duration
-	// Refusal is what it takes the proxy to know that the limit has not admitted the stream.
+	// Refusal is how long the proxy takes to learn that the rate limiter rejected the stream.
 	Refusal time.Duration
-	// Answer is what the first answer takes where it has, at the time Admitted. A starved
-	// replica answers in bursts, all that it has admitted since the last one.
+	// Admitted is when the stream was admitted, and FirstResponse how long the first response then
+	// took. A CPU-starved replica responds to its admitted streams in bursts.
 	Admitted, Answer time.Duration
 }
 
-// Takes is how long all of it takes at most, for the machine's sake.
+// MaxDuration returns the longest machine-dependent duration of the attempt.
 func (a Attempt) Takes() time.Duration { return a.Accepted + a.Held + max(a.Answer, a.Refusal) }
 
-// A Timeline has attempts in the order of one of their times.
+// Timeline holds attempts sorted by one of their timestamps.
 type Timeline struct {
 	all  []Attempt
 	time func(*Attempt) time.Duration
 }
 
-// ByBegin orders a copy of attempts by when they began.
+// SortByStart returns a copy of the attempts, sorted by start time.
 func ByBegin(all []Attempt) Timeline {
 	return timeline(all, func(a *Attempt) time.Duration { return a.At })
 }
@@ -47,7 +48,7 @@ func timeline(all []Attempt, of func(*Attempt) time.Duration) Timeline {
 	return Timeline{slices.SortedStableFunc(slices.Values(all), func(a, b Attempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
 }
 
-// Nearest is the attempt that is nearest to a time; a zero one of none.
+// Nearest returns the attempt closest to the given time, or the zero value if there is none.
 func (l Timeline) Nearest(at time.Duration) Attempt {
 	i := sort.Search(len(l.all), func(i int) bool { return l.time(&l.all[i]) >= at })
 	switch {
@@ -59,8 +60,8 @@ func (l Timeline) Nearest(at time.Duration) Attempt {
 	return l.all[i]
 }
 
-// Unheard is how late the proxies learn that a replica is Ready: as late as they heard a replica's
-// first word at that time, unless one of them has tried it sooner.
+// DiscoveryDelay returns how late the proxies learn that a replica is Ready. It uses the accept
+// latency at that time, unless a proxy tried the replica sooner.
 func (l Timeline) Unheard(replica int, ready time.Duration) time.Duration {
 	late := l.Nearest(ready).Accepted
 	for _, a := range l.all {
@@ -71,10 +72,10 @@ func (l Timeline) Unheard(replica int, ready time.Duration) time.Duration {
 	return late
 }
 
-// seen are the attempts to one replica.
+// replicaAttempts holds the observed attempts to one replica.
 type seen struct{ begun, admitted Timeline }
 
-// seen are the plan's attempts to each of so many replicas.
+// attemptsByReplica groups the plan's attempts by replica.
 func (p Plan) seen(replicas int) []seen {
 	to := make([][]Attempt, replicas)
 	for _, a := range p.Attempts {

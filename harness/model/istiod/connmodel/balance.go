@@ -2,19 +2,18 @@ package connmodel
 
 import "math"
 
-// EvenFor is for how many readings in a row, a second apart, a fleet must be even to be
-// even again. Readings within one age are correlated: a single one says little.
+// EvenReadings is how many consecutive readings, one second apart, must be even before the pool
+// counts as balanced. Readings within one connection age are correlated, so one is not enough.
 const EvenFor = 5
 
-// A Fleet is a number of connections, each on a replica chosen uniformly.
+// ProxyPool is a set of proxy connections, each to a uniformly chosen replica.
 type Fleet struct {
 	Connections int
-	Replicas    int // Ready ones
+	Replicas    int // Ready replicas
 	Lifetime    Lifetime
 }
 
-// ReconnectRate is how many connections a second are made in equilibrium; 0 of an endless
-// life.
+// ReconnectRate returns the reconnects per second in equilibrium, or 0 for an unlimited lifetime.
 func (f Fleet) ReconnectRate() float64 {
 	if f.Lifetime.Endless() || f.Connections <= 0 {
 		return 0
@@ -22,8 +21,8 @@ func (f Fleet) ReconnectRate() float64 {
 	return float64(f.Connections) / f.Lifetime.Mean().Seconds()
 }
 
-// Floor is the CoV that uniform choice alone leaves: sqrt((k-1)/N). It is 0 where nothing
-// can be uneven: of at most one replica or no connections.
+// BaselineCoV returns the CoV that random choice alone causes: sqrt((k-1)/N) for k replicas and N
+// connections. It is 0 for at most one replica or no connections.
 func (f Fleet) Floor() float64 {
 	if f.Replicas <= 1 || f.Connections <= 0 {
 		return 0
@@ -31,7 +30,7 @@ func (f Fleet) Floor() float64 {
 	return math.Sqrt(float64(f.Replicas-1) / float64(f.Connections))
 }
 
-// FloorSpread is the standard deviation of one reading at the floor.
+// BaselineCoVStdDev returns the standard deviation of one CoV reading of a balanced pool.
 func (f Fleet) FloorSpread() float64 {
 	if f.Replicas <= 1 {
 		return 0
@@ -39,23 +38,22 @@ func (f Fleet) FloorSpread() float64 {
 	return f.Floor() / math.Sqrt(2*float64(f.Replicas-1))
 }
 
-// EvenBelow is the highest CoV that counts as even: the floor and two standard deviations
-// of a reading. A multiple of the floor would be too tight for few replicas.
+// EvenThreshold returns the highest CoV that counts as even: the baseline plus two standard
+// deviations. A multiple of the baseline would be too tight for few replicas.
 func (f Fleet) EvenBelow() float64 { return f.Floor() + 2*f.FloorSpread() }
 
-// MaxOverMean is what the fullest replica is expected to have, in means of all, at the
-// floor; 1 where nothing can be uneven.
+// MaxOverMean returns the expected ratio of the busiest replica's connections to the mean in a
+// balanced pool. It is 1 if imbalance is impossible.
 func (f Fleet) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.Floor() }
 
-// MinOverMean is the same of the emptiest replica, at least 0.
+// MinOverMean is like MaxOverMean for the least busy replica. It is at least 0.
 func (f Fleet) MinOverMean() float64 { return max(0, 1-largestOf(f.Replicas)*f.Floor()) }
 
-// EffectiveReplicas is how many of k replicas really carry the load at a CoV.
+// EffectiveReplicas returns how many of k replicas effectively carry the load at the given CoV.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }
 
-// Unevenness is the CoV and the largest count over the mean of Ready replicas'
-// connections. Both are 0 of no replicas and of no connections, which is not balance: ok
-// is false.
+// Unevenness returns the CoV and the max-to-mean ratio of the Ready replicas' connection counts.
+// Without replicas or connections, ok is false.
 func Unevenness(counts []int) (cov, maxOverMean float64, ok bool) {
 	var n, squares, largest int64
 	for _, c := range counts {
@@ -70,14 +68,13 @@ func Unevenness(counts []int) (cov, maxOverMean float64, ok bool) {
 	return cov, maxOverMean, true
 }
 
-// unevenness is exact but for the last division: the variance is a difference of integers.
+// unevenness computes the variance in integers, so only the final operations round.
 func unevenness(k, n, squares, largest int64) (cov, maxOverMean float64) {
 	return math.Sqrt(float64(k*squares-n*n)) / float64(n), float64(k*largest) / float64(n)
 }
 
-// largestOf is the expectation of the largest of k standard normals, 0 of at most one:
-// the integral of x over the density of the largest, k*phi(x)*Phi(x)^(k-1), by Simpson's
-// rule from -9 to 9.
+// largestOf returns the expected maximum of k standard normal variables, or 0 for k <= 1. It
+// integrates x*k*phi(x)*Phi(x)^(k-1) from -9 to 9 with Simpson's rule.
 func largestOf(k int) float64 {
 	if k <= 1 {
 		return 0

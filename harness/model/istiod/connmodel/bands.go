@@ -7,30 +7,30 @@ import (
 	"time"
 )
 
-// A Metric is one of the numbers of a Reading that bands are made of.
+// Metric selects the value of a Reading for which bands are computed.
 type Metric string
 
 // The metrics.
 const (
 	CoV         Metric = "CoV"         // a ratio
 	MaxOverMean Metric = "max/mean"    // a ratio
-	Connects    Metric = "connects/s"  // streams per second since the reading before
+	Connects    Metric = "connects/s"  // new streams per second since the previous reading
 	Connected   Metric = "connections" // on Ready replicas
 )
 
 const (
-	lowest     = 0.05        // share of the runs below a band
-	highest    = 0.95        // share of the runs not above it
-	coverage   = 0.999       // share of the runs that a tolerance lets pass
-	leastRuns  = 100         // of fewer, a band of 90 % is a guess
-	rounding   = 1e-6        // relative, of the bands' 32-bit numbers
-	maxNumbers = 100_000_000 // that bands may keep: 400 MB
+	lowest     = 0.05        // quantile of a band's lower edge
+	highest    = 0.95        // quantile of a band's upper edge
+	coverage   = 0.999       // fraction of simulated runs that a tolerance accepts
+	leastRuns  = 100         // fewer runs cannot support a 90 % band
+	rounding   = 1e-6        // relative error of the stored float32 values
+	maxNumbers = 100_000_000 // limit on stored values: 400 MB
 )
 
 // Metrics returns all metrics.
 func Metrics() []Metric { return []Metric{CoV, MaxOverMean, Connects, Connected} }
 
-// of is a metric of a reading, given the seconds since the one before.
+// of returns the metric's value in r. since is the seconds since the previous reading.
 func (m Metric) of(r Reading, since float64) float64 {
 	switch m {
 	case CoV:
@@ -46,31 +46,30 @@ func (m Metric) of(r Reading, since float64) float64 {
 	return float64(r.Connects) / since
 }
 
-// Bands are many simulated runs of one plan.
+// Bands holds the distribution of results over many simulated runs of one plan.
 type Bands struct {
 	Plan Plan
 	Runs int
-	// Timing is by how much an observer may see an event late or early. Where a request
-	// limit lets so many connections begin in each second and no more, the runs differ by
-	// less than that makes of one of them.
+	// Timing is how early or late an observer may see an event. It matters when the request limit
+	// fixes the connection rate, because the runs then vary less than this error.
 	Timing time.Duration
 
-	Even          Sample // seconds from 0, see Path.Even
-	LastOrphan    Sample // seconds from 0; missing where there was no orphan or one is left
-	Connects      Sample // streams made after 0
+	Even          Sample // seconds from time 0; see SimulatedRun.Even
+	LastOrphan    Sample // seconds until the last orphan reconnects; missing if none exists or one never does
+	Connects      Sample // streams opened after time 0
 	Refusals      Sample
 	Unserved      Sample // orphans without a replica at the last reading
-	OutageMedian  Sample // seconds without a replica, of the orphans of a run; missing where half are not served again
+	OutageMedian  Sample // median seconds that a run's orphans are disconnected; missing if half never reconnect
 	OutageP99     Sample // seconds, 99th percentile of the same
-	OutageHighest Sample // seconds; missing as LastOrphan
+	OutageHighest Sample // longest outage in seconds; missing when LastOrphan is
 
-	// values has, for each metric, the readings one after the other, each with all runs.
+	// values holds each metric's values, indexed by reading*Runs + run.
 	values map[Metric][]float32
 }
 
-// Simulate plays the plan often, with a seed of its own for each run. It needs at least
-// 100 runs for a band. A tolerance is a quantile of 99.9 %: that of 1,000 runs lets twice as
-// many out as it should on average, that of 10,000 a tenth more.
+// Simulate runs the plan many times, each with its own seed. It needs at least 100 runs. Tolerances
+// are 99.9 % quantiles: on average, one from 1,000 runs rejects twice as often as it should, and
+// one from 10,000 runs 10 % more often.
 func Simulate(ctx context.Context, plan Plan, runs int, seed uint64) (*Bands, error) {
 	if runs < leastRuns {
 		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, leastRuns)
@@ -111,7 +110,7 @@ func (b *Bands) keep(run int, path *Path) {
 	}
 }
 
-// totals are the numbers of a whole run, of each run.
+// totals collects the whole-run statistics of each run.
 type totals struct {
 	even, lastOrphan, connects, refusals, unserved, median, p99, highest []float64
 	runs                                                                 int
@@ -151,7 +150,7 @@ func (t *totals) into(b *Bands) {
 	b.OutageMedian, b.OutageP99, b.OutageHighest = sample(t.median), sample(t.p99), sample(t.highest)
 }
 
-// A Band is what a metric is at one reading: of the runs, 5 % lie below Low and 5 % above
+// Band is the distribution of a metric at one reading. 5 % of the runs lie below Low and 5 % above
 // High.
 type Band struct {
 	At                time.Duration
@@ -159,7 +158,7 @@ type Band struct {
 	Mean, SD          float64
 }
 
-// Curve is the band at every reading, nil of an unknown metric.
+// Curve returns the band at every reading, or nil for an unknown metric.
 func (b *Bands) Curve(m Metric) []Band {
 	if b.values[m] == nil {
 		return nil
@@ -191,17 +190,17 @@ func (b *Bands) band(m Metric, reading int, scratch []float32) (Band, []float32)
 	return out, scratch
 }
 
-// holds says whether a value is in the band.
+// holds reports whether v lies in the band.
 func (b Band) holds(v float64) bool {
 	return v >= b.Low-rounding*(1+math.Abs(b.Low)) && v <= b.High+rounding*(1+math.Abs(b.High))
 }
 
-// distance is how far a value is from the mean, in standard deviations. One connection
-// counts as one where the runs differ by less.
+// distance returns how many standard deviations v lies from the mean. grain is the minimum standard
+// deviation.
 func (b Band) distance(v, grain float64) float64 { return math.Abs(v-b.Mean) / max(b.SD, grain) }
 
-// grain is what one connection makes of a metric, or of a rate what the timing of its
-// observer does.
+// resolution returns the smallest meaningful change of a metric: the effect of one connection or,
+// for a rate, of the observer's timing error.
 func (b *Bands) grain(m Metric, reading int, rate float64) float64 {
 	fleet := b.Plan.Final()
 	n, k := float64(max(fleet.Connections, 1)), float64(max(fleet.Replicas, 1))

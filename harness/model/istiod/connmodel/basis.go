@@ -7,13 +7,13 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// A Basis is where a law's assumption was read: a path in a Go module or a repository.
+// Basis is the source location of a formula's assumption, in a Go module or a repository.
 type Basis = sourceref.Basis
 
-// A Rule names one law of the model.
+// Rule identifies one formula of the model.
 type Rule string
 
-// The rules.
+// The modelled rules.
 const (
 	RuleLifetime     Rule = "lifetime"
 	RuleSteadyRate   Rule = "steadyRate"
@@ -41,8 +41,8 @@ const (
 	RuleBuckets      Rule = "histogramBuckets"
 )
 
-// A Law is a formula of the model and what it follows from in code; without bases it
-// follows from other laws.
+// Formula is one equation of the model with the source code that it derives from. A formula without
+// Bases follows from other formulas.
 type Law struct {
 	Rule    Rule
 	Formula string // A age, g grace, L = A+g, N connections, k replicas
@@ -50,7 +50,7 @@ type Law struct {
 	Bases   []Basis
 }
 
-// String is what a claim cites: the formula, and where its assumptions were read.
+// String returns the formula and its source locations, as cited in a claim.
 func (l Law) String() string {
 	out := fmt.Sprintf("connection model, %s: %s", l.Rule, l.Formula)
 	var read []string
@@ -66,7 +66,8 @@ func (l Law) String() string {
 // Source describes the code of istiod that the models of istiod were written from.
 const Source = "Istio 1.31 of August 2026"
 
-// IsRead reports whether the models were written from that version of istiod, or compared with it.
+// IsReviewedVersion reports whether the models were written from, or compared with, that version of
+// istiod.
 func IsRead(version string) bool {
 	return version == istioTag || version == "v0.0.0-20260423205519-b01690e6db7d"
 }
@@ -86,7 +87,7 @@ const (
 	backOff   = "github.com/envoyproxy/envoy/source/common/common/backoff_strategy.cc"
 )
 
-// age is what every law about the end of connections rests on.
+// age returns the source locations behind every formula about connection lifetimes.
 func age() []Basis {
 	return []Basis{
 		{Source: transport, Line: 234, Tag: grpcTag, Note: "each connection's age is drawn once"},
@@ -94,7 +95,7 @@ func age() []Basis {
 	}
 }
 
-// Laws returns all laws.
+// Formulas returns all formulas of the model.
 func Laws() []Law {
 	return []Law{
 		{RuleLifetime, "life = A*U(0.9, 1.1) + g, g = 10 s grace + 1 s if the client waits for the cut, 0 if it closes on GOAWAY", "A of 0 is for ever, and so is an age that istiod was not given", append(age(),
@@ -141,7 +142,7 @@ func Laws() []Law {
 	}
 }
 
-// LawOf is the law of a rule.
+// FormulaFor returns the formula of a rule and whether it exists.
 func LawOf(rule Rule) (Law, bool) {
 	for _, l := range Laws() {
 		if l.Rule == rule {

@@ -1,33 +1,34 @@
-// Package connmodel says how the connections of a mesh's proxies spread over the replicas of
-// istiod: how uneven they get when replicas leave or come, when they are even again, and
-// how often they reconnect. Closed forms answer at once; a simulator of every connection
-// gives the spread that a single run has.
+// Package connmodel predicts how the proxy connections of a mesh spread over istiod's replicas: how
+// uneven they become when replicas leave or join, when they are balanced again, and how often they
+// reconnect. Closed formulas give the expected values, and a per-connection simulator gives the
+// variation between runs.
 //
-// A proxy keeps one stream to one replica, chosen uniformly among those that are Ready
-// when it connects, or that rules of a Service lead to, which lag. Nothing moves a stream but its end: the server's maximum age, or the
-// end of its replica.
+// A proxy keeps one stream to one replica. It chooses uniformly among the Ready replicas or, behind
+// a Service, among those in kube-proxy's lagging rules. A stream moves only when it reaches the
+// server's maximum connection age or its replica stops. A connection whose replica has left is
+// called an orphan.
 //
-//	loss := mesh.MassLoss{Connections: 862, Replicas: 24, Lost: 19, Back: 19, Lifetime: mesh.Lifetime{Age: 15 * time.Minute, Grace: mesh.WaitsForCut}}
-//	loss.Peak()     // 1.95: the coefficient of variation once the replacements are Ready
-//	loss.DeadTime() // 13m41s: until then next to nothing moves
+//	life := connmodel.Lifetime{Age: 15 * time.Minute, Grace: connmodel.WaitsForCut}
+//	loss := connmodel.MassLoss{Connections: 862, Replicas: 24, Lost: 19, Replacements: 19, Lifetime: life}
+//	loss.PeakCoV()  // 1.95, once the replacements are Ready
+//	loss.DeadTime() // 13m41s: almost no connection moves until then
 //
-//	bands, err := mesh.Simulate(ctx, plan, 1000, 1)
-//	outcome, err := bands.Check(mesh.CoV, observed)
+//	bands, err := connmodel.Simulate(ctx, plan, 1000, 1)
+//	outcome, err := bands.Check(connmodel.CoV, observed)
 //
-// CoV is the coefficient of variation of the connections per replica: population standard
-// deviation over mean, over the replicas that are Ready, those without connections
-// included. It is a ratio: 1.465 is 146.5 %. It says nothing while few replicas are
-// Ready: after a mass loss the survivors are even, and the unevenness shows when their
-// replacements become Ready. Read it beside the number of Ready replicas and of
-// connections.
+// CoV is the coefficient of variation of the connections per Ready replica, including idle ones:
+// the population standard deviation divided by the mean. 1.465 means 146.5 %. It is misleading
+// while few replicas are Ready: after a mass loss the survivors are even, and the imbalance appears
+// when the replacements become Ready. Read it together with the replica and connection counts.
 //
-// Predict with the times at which replicas were seen Ready, not with those of the
-// commands that started them, and with the request limit in force: both change the curve.
-// So does how long attempts to connect take, where CPUs are short: see Attempt.
+// Predict with the times at which replicas were observed Ready, not the times at which they were
+// started, and with the actual request limit. Both change the curve. So does the duration of
+// connection attempts when CPU is scarce; see Attempt.
 //
-// Read in Istio 1.31. In 1.32 the laws' sources are the same, but GOMAXPROCS is 2 or more
-// in a pod with the chart's own settings, and with it the request limit 25 or more; the
-// histograms of pushes have one more bucket, at 0.5 s.
+// The model is based on Istio 1.31. In 1.32 the cited code is the same, but the chart's defaults
+// give a GOMAXPROCS of at least 2 and so a request limit of at least 25. The push histograms also
+// gain a bucket at 0.5 s.
 //
-// Not modelled: topology hints, several streams of one proxy, and what a reconnect costs the replica.
+// Not modelled: topology hints, several streams per proxy, and the cost of a reconnect for the
+// replica.
 package connmodel

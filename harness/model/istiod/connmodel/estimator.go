@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// GaugeIncreases is what the sum of positive increases of the replicas' connection gauges
-// shows for a rate of reconnects, both per second. A gauge moves by arrivals less
-// departures of an interval, a difference of two Poisson numbers (Skellam), whose positive
-// part grows with the root of the rate: twice the reconnects show as 1.4 times. It is 0
-// of no replicas, no interval and no reconnects.
+// GaugeIncreases returns the rate that summing the increases of the replicas' connection gauges
+// reports for a true reconnect rate, both per second. A gauge changes by arrivals minus departures
+// (a Skellam distribution), whose positive part grows with the square root of the rate. Twice the
+// reconnects therefore show as 1.4 times. The result is 0 if any argument is 0.
 func GaugeIncreases(rate float64, replicas int, interval time.Duration) float64 {
 	if rate <= 0 || replicas <= 0 || interval <= 0 {
 		return 0
@@ -19,9 +18,8 @@ func GaugeIncreases(rate float64, replicas int, interval time.Duration) float64 
 	return float64(replicas) * each * scaledBessel(2*each) / dt
 }
 
-// scaledBessel is exp(-x)*(I0(x)+I1(x)), by the trapezoid rule on the integral over an
-// angle. The rule converges at once for a smooth periodic function; the steps grow with
-// how narrow the peak is.
+// scaledBessel returns exp(-x)*(I0(x)+I1(x)), using the trapezoid rule on its integral over an
+// angle. The rule converges quickly for smooth periodic functions; narrower peaks get more steps.
 func scaledBessel(x float64) float64 {
 	steps := 64 + int(16*math.Sqrt(min(x, 1e6)))
 	sum := 0.0

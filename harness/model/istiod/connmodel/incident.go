@@ -5,45 +5,45 @@ import (
 	"time"
 )
 
-// An Opinion is what the model makes of something that was read in an incident.
+// Assessment classifies an observation from an incident by comparing it with the model.
 type Opinion string
 
 const (
-	// Explained is a reading that the model predicts for these inputs.
+	// Explained marks an observation that the model predicts.
 	Explained Opinion = "explained"
-	// Artefact is a reading that comes from how it was measured.
+	// Artefact marks an observation caused by the measurement method.
 	Artefact Opinion = "artefact"
 	// Mistaken is a conclusion that the source or the model contradicts.
 	Mistaken Opinion = "mistaken"
-	// Open is a reading that the inputs known do not decide.
+	// Open marks an observation that the known inputs neither confirm nor refute.
 	Open Opinion = "open"
 )
 
-// A Remark is one reading of the incident beside the model.
+// Remark compares one observation from the incident with the model.
 type Remark struct {
-	What    string // was read or concluded
+	What    string // the observed quantity or conclusion
 	Seen    string
-	Model   string // for the same inputs
+	Model   string // the model's result for the same inputs
 	Opinion Opinion
 	Why     string
 	Rule    Rule
 }
 
-// An Incident is the one the drills are about: istiods with 862 connections of which 19
-// of 24 went within 90 seconds, and scale-outs on two days with ages of 15 and of 30
-// minutes. It was watched at 15 s resolution through gauges.
+// Incident describes the incident that the istiod drills reproduce. 19 of 24 replicas, serving 862
+// connections in all, left within 90 seconds. Two scale-outs ran with connection ages of 15 and 30
+// minutes. The data comes from gauges scraped every 15 s.
 type Incident struct {
-	Loss                      MassLoss // its Carriers are what the peak seen implies
+	Loss                      MassLoss // Carriers is derived from the observed peak
 	Peak                      float64  // CoV
 	LastOrphan                time.Duration
-	Short, Long               ScaleOut      // at 15 and 30 minutes
-	ShortSteady, LongSteady   Fleet         // of which reconnects were counted
-	Bucket                    time.Duration // in which movements were summed
-	Interval                  time.Duration // of a gauge's increases
-	PushTime, ConvergenceTime time.Duration // bounds of the first buckets
+	Short, Long               ScaleOut      // connection ages of 15 and 30 minutes
+	ShortSteady, LongSteady   Fleet         // pools whose reconnects were counted
+	Bucket                    time.Duration // window over which reconnects were summed
+	Interval                  time.Duration // interval between gauge samples
+	PushTime, ConvergenceTime time.Duration // upper bounds of the first histogram buckets
 }
 
-// SeenIncident has the numbers that were read.
+// ReferenceIncident returns the values observed in the incident.
 func SeenIncident() Incident {
 	short := Lifetime{15 * time.Minute, WaitsForCut}
 	long := Lifetime{30 * time.Minute, WaitsForCut}
@@ -57,14 +57,14 @@ func SeenIncident() Incident {
 		ShortSteady: Fleet{2950, 34, short},
 		LongSteady:  Fleet{2900, 34, long},
 		Bucket:      15 * time.Minute,
-		// What 15 s samples under a query's rate window come to.
+		// The effective interval of 15 s samples under the query's rate window.
 		Interval:        35 * time.Second,
 		PushTime:        10 * time.Millisecond,
 		ConvergenceTime: 100 * time.Millisecond,
 	}
 }
 
-// Remarks are the readings in the order in which they were reported.
+// Remarks returns the observations in the order in which they were reported.
 func (i Incident) Remarks() []Remark {
 	return append(i.lossRemarks(), append(i.scaleOutRemarks(), i.countRemarks()...)...)
 }

@@ -6,28 +6,27 @@ import (
 	"time"
 )
 
-// What a client adds to the age, from the server's GOAWAY to the end of its stream.
+// Values of Lifetime.Grace: the time from the server's GOAWAY to the end of the stream.
 const (
-	// WaitsForCut is a client that stays until the server cuts, as pilot-agent does:
-	// istiod's grace of 10 s, for which it has no flag, and the second that grpc-go waits
-	// before it closes the connection.
+	// WaitsForCut applies to a client that stays until the server closes the connection, as
+	// pilot-agent does. It is istiod's fixed 10 s grace period plus 1 s that grpc-go waits.
 	WaitsForCut = 11 * time.Second
-	// ClosesOnGoAway is a client that leaves as soon as it is told.
+	// ClosesOnGoAway applies to a client that disconnects on GOAWAY.
 	ClosesOnGoAway = time.Duration(0)
 )
 
-// jitter is the share of the age by which grpc-go shortens or lengthens it at most.
+// jitter is the maximum fraction by which grpc-go shortens or lengthens the connection age.
 const jitter = 0.1
 
 // A Lifetime is how long a connection lives: Age*U(1-jitter, 1+jitter) + Grace, drawn once
 // for each connection.
 type Lifetime struct {
-	Age   time.Duration // keepaliveMaxServerConnectionAge; 0 is for ever, as it is to grpc-go
+	Age   time.Duration // keepaliveMaxServerConnectionAge; 0 means unlimited, as in grpc-go
 	Grace time.Duration // WaitsForCut or ClosesOnGoAway
 }
 
-// Validate refuses negative durations, and an age under a second, in which nothing that
-// the model leaves out is short.
+// Validate rejects negative durations. It also rejects ages under a second, for which the delays
+// that the model ignores would matter.
 func (l Lifetime) Validate() error {
 	if l.Age < 0 || l.Grace < 0 || l.Age > 0 && l.Age < time.Second {
 		return fmt.Errorf("connection age %v and grace %v: the age must be 0 (for ever) or at least 1s, the grace 0 or more", l.Age, l.Grace)
@@ -35,16 +34,16 @@ func (l Lifetime) Validate() error {
 	return nil
 }
 
-// Endless says that the server ends no connection.
+// IsUnlimited reports whether the server never closes a connection because of its age.
 func (l Lifetime) Endless() bool { return l.Age <= 0 }
 
-// Mean is the mean life, 0 of an endless one.
+// Mean returns the mean lifetime, or 0 if it is unlimited.
 func (l Lifetime) Mean() time.Duration { return l.at(1) }
 
-// Shortest is the shortest life, 0 of an endless one.
+// Shortest returns the minimum lifetime, or 0 if it is unlimited.
 func (l Lifetime) Shortest() time.Duration { return l.at(1 - jitter) }
 
-// Longest is the longest life, 0 of an endless one.
+// Longest returns the maximum lifetime, or 0 if it is unlimited.
 func (l Lifetime) Longest() time.Duration { return l.at(1 + jitter) }
 
 func (l Lifetime) at(share float64) time.Duration {
@@ -54,12 +53,12 @@ func (l Lifetime) at(share float64) time.Duration {
 	return duration(share*l.Age.Seconds()) + l.Grace
 }
 
-// Life is the life of a connection given a number from 0 to 1, 0 of an endless one.
+// Life returns the lifetime at quantile u, from 0 to 1, or 0 if it is unlimited.
 func (l Lifetime) Life(u float64) time.Duration { return l.at(1 - jitter + 2*jitter*u) }
 
-// Residual is what is left of a connection that is met at a random time, given a number
-// from 0 to 1: a long life is met more often. It is the inverse of 1-Unmoved, and 0 of an
-// endless life.
+// Residual returns, at quantile u, the remaining lifetime of a connection observed at a random
+// time. Long-lived connections are more likely to be observed. It is the inverse of 1-Unmoved, and
+// 0 for an unlimited lifetime.
 func (l Lifetime) Residual(u float64) time.Duration {
 	if l.Endless() {
 		return 0
@@ -68,7 +67,7 @@ func (l Lifetime) Residual(u float64) time.Duration {
 	return duration(c.residual(u))
 }
 
-// Alive is the share of the connections made at 0 that are still there at t.
+// Alive returns the fraction of connections opened at time 0 that are still open at t.
 func (l Lifetime) Alive(t time.Duration) float64 {
 	if l.Endless() || t <= l.Shortest() {
 		return 1
@@ -79,9 +78,8 @@ func (l Lifetime) Alive(t time.Duration) float64 {
 	return (l.Longest() - t).Seconds() / (2 * jitter * l.Age.Seconds())
 }
 
-// Unmoved is the share of the connections of a fleet in equilibrium that have not ended
-// since 0: 1-t/mean until the shortest life, then the rest of a parabola, 0 from the
-// longest.
+// Unmoved returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
+// t. It falls as 1-t/mean until the shortest lifetime, then along a parabola to 0 at the longest.
 func (l Lifetime) Unmoved(t time.Duration) float64 {
 	if l.Endless() || t <= 0 {
 		return 1
@@ -97,9 +95,8 @@ func (l Lifetime) Unmoved(t time.Duration) float64 {
 	return left * left / (4 * jitter * l.Age.Seconds() * mean)
 }
 
-// Harmonic is what is left, after one generation, of the amplitude of connections that
-// were all made at once: the first harmonic of the jitter. 1 of an endless life, whose
-// connections are never made again.
+// Harmonic returns the factor by which jitter damps a reconnect wave in each generation (the
+// jitter's first harmonic). It is 1 for an unlimited lifetime.
 func (l Lifetime) Harmonic() float64 {
 	if l.Endless() {
 		return 1
@@ -108,7 +105,8 @@ func (l Lifetime) Harmonic() float64 {
 	return math.Sin(x) / x
 }
 
-// HalfLife is the time in which that amplitude halves. An endless life has none.
+// HalfLife returns the time in which a reconnect wave's amplitude halves, or false for an unlimited
+// lifetime.
 func (l Lifetime) HalfLife() (time.Duration, bool) {
 	if l.Endless() {
 		return 0, false
@@ -117,13 +115,13 @@ func (l Lifetime) HalfLife() (time.Duration, bool) {
 	return duration(generations * l.Mean().Seconds()), true
 }
 
-// Wave is when the connections that were all made at 0 end for the n-th time; the first
-// is n 1. From and to are 0 of an endless life.
+// Wave returns the interval in which connections opened at time 0 reconnect for the n-th time,
+// counting from 1. Both ends are 0 for an unlimited lifetime.
 func (l Lifetime) Wave(n int) (from, to time.Duration) {
 	return time.Duration(n) * l.Shortest(), time.Duration(n) * l.Longest()
 }
 
-// seconds is a lifetime for the simulator's loop.
+// seconds is a Lifetime precomputed in seconds for the simulator's inner loop.
 type seconds struct {
 	shortest, width, longest, mean float64
 	endless                        bool

@@ -1,15 +1,15 @@
 package connmodel
 
-// PushThrottle is how many proxies one replica pushes to at a time, unless
-// PILOT_PUSH_THROTTLE says otherwise. GOMAXPROCS under 1 counts as 1, as in Go.
+// PushThrottle returns the default of PILOT_PUSH_THROTTLE: how many proxies one replica pushes to
+// concurrently. GOMAXPROCS below 1 counts as 1.
 func PushThrottle(gomaxprocs int) int { return min(15+5*max(gomaxprocs, 1), 100) }
 
-// RequestLimit is how many new streams a second one replica admits, unless
-// PILOT_MAX_REQUESTS_PER_SECOND says otherwise. It cannot be switched off, only set high.
+// RequestLimit returns the default of PILOT_MAX_REQUESTS_PER_SECOND: how many new streams one
+// replica admits per second. istiod's limit can be raised but not disabled.
 func RequestLimit(gomaxprocs int) float64 { return float64(PushThrottle(gomaxprocs)) }
 
-// Admission is how many streams a second some Ready replicas admit together, and whether
-// that is limited at all: a limit of 0 is none.
+// AdmissionRate returns how many streams per second the Ready replicas admit in total. A limit of 0
+// means unlimited, and limited is then false.
 func Admission(ready int, limit float64) (perSecond float64, limited bool) {
 	if limit <= 0 {
 		return 0, false

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// A MassLoss is replicas that leave a fleet in equilibrium at 0, and replacements that
-// become Ready some time later. The orphans reconnect within seconds, before that, to
-// the survivors; then they are all young, and nothing moves until the first of them ages.
+// MassLoss describes several replicas leaving at time 0, with replacements that become Ready later.
+// The orphaned connections move to the survivors within seconds. They are then all new, so the
+// imbalance lasts until they reach their maximum age.
 type MassLoss struct {
 	Connections int
-	Replicas    int // Ready before
+	Replicas    int // Ready before the loss
 	Lost        int
-	Back        int           // replacements
+	Back        int
 	ReadyAfter  time.Duration // until the replacements are Ready
-	// Carriers is how many replicas the orphans chose among: 0 is the survivors, and more
-	// than those if some replacements were Ready in time.
+	// Carriers is how many replicas the orphans chose among. 0 means the survivors; set it higher
+	// if some replacements were Ready in time.
 	Carriers float64
 	Lifetime Lifetime
 }
 
-// Validate refuses what is no loss, and a loss that leaves nobody.
+// Validate rejects impossible counts and a loss that leaves no replica.
 func (m MassLoss) Validate() error {
 	switch {
 	case m.Connections < 0 || m.Back < 0 || m.ReadyAfter < 0 || m.Carriers < 0:
@@ -38,12 +38,12 @@ func (m MassLoss) Validate() error {
 // Survivors is how many replicas stay.
 func (m MassLoss) Survivors() int { return max(0, m.Replicas-m.Lost) }
 
-// Fleet is what there is once the replacements are Ready.
+// FinalPool returns the pool after the replacements are Ready.
 func (m MassLoss) Fleet() Fleet {
 	return Fleet{m.Connections, m.Survivors() + m.Back, m.Lifetime}
 }
 
-// Kept is the share of the connections that stay where they are.
+// SurvivingFraction returns the fraction of connections that keep their replica.
 func (m MassLoss) Kept() float64 {
 	if m.Replicas <= 0 {
 		return 0
@@ -54,9 +54,8 @@ func (m MassLoss) Kept() float64 {
 // Orphans is how many connections are expected to lose their replica.
 func (m MassLoss) Orphans() float64 { return (1 - m.Kept()) * float64(m.Connections) }
 
-// Moves is how many reconnects the loss itself makes: if all replicas leave at once, every
-// orphan's; if one after another, each once the orphans of the one before have landed,
-// those of orphans that lose their new replica too.
+// Reconnects returns how many reconnects the loss causes. If all replicas leave at once, each
+// orphan reconnects once. If they leave one by one, an orphan can lose its new replica too.
 func (m MassLoss) Moves() (atOnce, oneByOne float64) {
 	for left := m.Survivors() + 1; left <= m.Replicas; left++ {
 		oneByOne += float64(m.Connections) / float64(left)
@@ -64,8 +63,8 @@ func (m MassLoss) Moves() (atOnce, oneByOne float64) {
 	return m.Orphans(), oneByOne
 }
 
-// carriers are the replicas the orphans land on. With no survivor those are the
-// replacements: taken to be Ready together, and so even at once.
+// carriers returns how many replicas receive the orphans. Without survivors these are the
+// replacements, which are assumed to become Ready together.
 func (m MassLoss) carriers() float64 {
 	switch {
 	case m.Carriers > 0:
@@ -76,29 +75,29 @@ func (m MassLoss) carriers() float64 {
 	return float64(m.Back)
 }
 
-// Peak is the CoV when the replacements become Ready, empty, but for the floor.
+// PeakCoV returns the CoV when the empty replacements become Ready, excluding the baseline.
 func (m MassLoss) Peak() float64 { return concentration(m.Fleet().Replicas, m.carriers()) }
 
-// Plateau is the CoV from then until the end of the dead time, but for the floor: it
-// falls only by the connections that had stayed.
+// Plateau returns the CoV at t between the peak and the end of DeadTime, excluding the baseline. It
+// falls only as the survivors' original connections expire.
 func (m MassLoss) Plateau(t time.Duration) float64 {
 	return (1 - m.Kept() + m.Kept()*m.stayed(t)) * m.Peak()
 }
 
-// stayed is the share of the survivors' connections that have not ended since the
-// replacements became Ready. Ends before that moved nothing to them.
+// stayed returns the fraction of the survivors' original connections that have not reconnected
+// since the replacements became Ready.
 func (m MassLoss) stayed(t time.Duration) float64 {
 	return m.Lifetime.Unmoved(t - m.ReadyAfter)
 }
 
-// Unmoved is the share of the connections that have not chosen among all replicas, if the
-// orphans reconnected at 0.
+// Unmoved returns the fraction of connections that have not yet chosen among all replicas, assuming
+// that the orphans reconnected at time 0.
 func (m MassLoss) Unmoved(t time.Duration) float64 {
 	return (1-m.Kept())*m.Lifetime.Alive(t) + m.Kept()*m.stayed(t)
 }
 
-// CoV is that at t, over the replicas Ready then: survivors only before ReadyAfter, which
-// looks even. With nobody Ready it is 0 and means nothing.
+// CoV returns the expected CoV at t over the Ready replicas. Before ReadyAfter these are only the
+// survivors, which look even. Without Ready replicas it returns a meaningless 0.
 func (m MassLoss) CoV(t time.Duration) float64 {
 	if t < m.ReadyAfter {
 		return Fleet{m.Connections, m.Survivors(), m.Lifetime}.Floor()
@@ -106,24 +105,25 @@ func (m MassLoss) CoV(t time.Duration) float64 {
 	return excess(m.Unmoved(t), m.carriers(), m.Fleet())
 }
 
-// DeadTime is how long after an orphan reconnected it stays for sure. An endless life
-// has no end of it.
+// DeadTime returns the minimum time that a reconnected orphan stays on its replica, or false for an
+// unlimited lifetime.
 func (m MassLoss) DeadTime() (time.Duration, bool) {
 	return m.Lifetime.Shortest(), !m.Lifetime.Endless()
 }
 
-// Over is how long after the last orphan reconnected every connection has chosen anew.
+// RebalanceTime returns how long after the last orphan reconnects every connection has been
+// replaced, or false for an unlimited lifetime.
 func (m MassLoss) Over() (time.Duration, bool) {
 	return m.Lifetime.Longest(), !m.Lifetime.Endless()
 }
 
-// DeadRate is how many reconnects a second there are in the dead time: those of the
-// survivors' connections.
+// DeadRate returns the reconnects per second during DeadTime, which all come from the survivors'
+// original connections.
 func (m MassLoss) DeadRate() float64 { return m.Kept() * m.Fleet().ReconnectRate() }
 
-// WaveRate is how many orphans a second reconnect in the first wave, the echo, beside
-// DeadRate. Lifetime.Wave says when, Lifetime.Harmonic how slowly later ones fade. 0 of
-// an endless life.
+// WaveRate returns the orphans' reconnects per second in the first wave, on top of DeadRate. It is
+// 0 for an unlimited lifetime. See Lifetime.Wave for the timing and Lifetime.Harmonic for the
+// damping.
 func (m MassLoss) WaveRate() float64 {
 	if m.Lifetime.Endless() {
 		return 0
@@ -131,9 +131,9 @@ func (m MassLoss) WaveRate() float64 {
 	return m.Orphans() / (2 * jitter * m.Lifetime.Age.Seconds())
 }
 
-// Plan is the loss for the simulator: the first replicas leave, all replacements become
-// Ready together; read each second as a ScaleOut's. Give it the request limit in force,
-// and for Events the times at which the replacements were really seen Ready.
+// Plan returns a simulation of the loss with one reading per second. The lowest-numbered replicas
+// leave, and all replacements become Ready together. Callers should set the actual request limit
+// and the observed Ready times.
 func (m MassLoss) Plan(how Departure) Plan {
 	return Plan{
 		Connections: m.Connections, Replicas: m.Replicas, Lifetime: m.Lifetime, Start: Equilibrium, Gap: EnvoyGap,
@@ -142,9 +142,9 @@ func (m MassLoss) Plan(how Departure) Plan {
 	}
 }
 
-// Admission is how long the orphans need to be admitted by the survivors under a limit of
-// new streams per second and replica, back-off aside. It is 0 without a limit (0), and
-// not ok with a limit and nobody to ask.
+// AdmissionTime returns how long the survivors need to admit all orphans, ignoring back-off. limit
+// is in new streams per second per replica; 0 means unlimited and returns 0. ok is false if there
+// is a limit but no survivor.
 func (m MassLoss) Admission(limit float64) (d time.Duration, ok bool) {
 	rate, limited := Admission(m.Survivors(), limit)
 	switch {

@@ -2,22 +2,23 @@ package connmodel
 
 import "time"
 
-// A Path is one simulated run.
+// SimulatedRun is the result of one simulation.
 type Path struct {
 	Readings []Reading
-	Connects int // streams made after 0, first ones of arrivals included
-	Refusals int // by the request limit
-	// Outages are how long each orphan was without a replica that serves it, in seconds, in
-	// the order in which they ended. Orphans are connections whose replica left.
+	Connects int // streams opened after time 0, including those of new proxies
+	Refusals int // streams rejected by the request limit
+	// Outages holds how many seconds each orphan was disconnected, in order of reconnection. An
+	// orphan is a connection whose replica left.
 	Outages []float64
-	// Unserved is how many orphans were still without one at the last reading.
+	// Unserved is how many orphans were still disconnected at the last reading.
 	Unserved int
 
 	lastOrphan float64
 	even       int // index of the reading, -1 for none
 }
 
-// A Reading is a fleet at one time. Connected, Hanging and Waiting are all connections.
+// Reading is the state of the pool at one time. Connected, Hanging and Waiting add up to all
+// connections.
 type Reading struct {
 	At          time.Duration
 	CoV         float64 // over the Ready replicas; 0 without connections
@@ -25,13 +26,13 @@ type Reading struct {
 	Ready       int     // replicas
 	Connected   int     // connections on Ready replicas
 	Hanging     int     // connections on replicas that left, not yet noticed
-	Waiting     int     // connections between an end and an admission
-	Connects    int     // streams made since the reading before, or since 0
+	Waiting     int     // disconnected and not yet admitted again
+	Connects    int     // streams opened since the previous reading, or since time 0
 }
 
-// Even is when the fleet is even again: the first of EvenFor readings in a row, after the
-// last event, of which each is at most EvenBelow of the final fleet. Not ok if that did
-// not happen. Readings must be about a second apart for the number to mean what it says.
+// Even returns when the pool is balanced again: the first of EvenReadings consecutive readings
+// after the last event that are within the final pool's EvenThreshold. ok is false if that never
+// happens. Readings should be about a second apart.
 func (p *Path) Even() (at time.Duration, ok bool) {
 	if p.even < 0 {
 		return 0, false
@@ -39,8 +40,8 @@ func (p *Path) Even() (at time.Duration, ok bool) {
 	return p.Readings[p.even].At, true
 }
 
-// LastOrphan is when the last orphan was served again. Not ok if there was none, or if
-// some never were.
+// LastOrphan returns when the last orphan reconnected. ok is false if there were no orphans or some
+// never reconnected.
 func (p *Path) LastOrphan() (at time.Duration, ok bool) {
 	return duration(p.lastOrphan), len(p.Outages) > 0 && p.Unserved == 0
 }
@@ -52,8 +53,8 @@ func (p *Path) findEven(settled time.Duration, limit float64) {
 	})
 }
 
-// FirstEven is the index of the first of EvenFor readings in a row, of n, that are
-// even; -1 if there are none.
+// FirstEven returns the index of the first of EvenReadings consecutive even readings among n, or
+// -1.
 func FirstEven(n int, even func(i int) bool) int {
 	row := 0
 	for i := range n {

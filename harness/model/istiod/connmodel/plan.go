@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// What the integers of the simulator hold: replicas times the square of the connections.
+// Size limits that keep replicas * connections² within an int64.
 const (
 	maxConnections = 1 << 24
 	maxReplicas    = 1 << 14
 )
 
-// A Start is how old the connections are at 0.
+// Start specifies the age of the connections at time 0.
 type Start string
 
 const (
-	// Equilibrium is a fleet that has been running for long.
+	// Equilibrium means that the pool has run for a long time, so ages are spread out.
 	Equilibrium Start = "equilibrium"
-	// Together is a fleet whose clients were all started at once.
+	// Together means that all clients connected at time 0.
 	Together Start = "together"
 )
 
@@ -27,30 +27,30 @@ const (
 // and twice as long with every further refusal, up to Cap.
 type BackOff struct{ Base, Cap time.Duration }
 
-// EnvoyGap is what a proxy waits at most after the end of a stream: the first draw of its
-// back-off, which begins at 500 ms.
+// EnvoyGap is the longest that a proxy waits before it reconnects: Envoy's initial back-off.
 const EnvoyGap = 500 * time.Millisecond
 
-// EnvoyBackOff is what then follows if it is refused: the second draw, from twice as much.
+// EnvoyBackOff returns Envoy's back-off after a rejected attempt, which starts at twice EnvoyGap.
 func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyGap, 30 * time.Second} }
 
-// A Plan is what a simulated fleet goes through.
+// SimulationPlan describes a pool's initial state and the events to simulate.
 type Plan struct {
-	Connections  int // at 0, spread over the replicas Ready then
+	Connections  int // at time 0, spread over the Ready replicas
 	Replicas     int // Ready at 0, numbered from 0
 	Lifetime     Lifetime
 	Start        Start
 	Events       []Event         // in any order
-	RequestLimit float64         // new streams per second and replica; 0 is none
-	BackOff      BackOff         // zero is EnvoyBackOff
-	Gap          time.Duration   // a client reconnects up to this long after an end, uniformly
-	Readings     []time.Duration // ascending; what happens at a reading's time is in it
-	// Rules lead new connections, the first of them since 0. Without any, a connection
-	// chooses among the replicas that are Ready.
+	RequestLimit float64         // new streams per second per replica; 0 means unlimited
+	BackOff      BackOff         // defaults to EnvoyBackOff
+	Gap          time.Duration   // maximum delay before a client reconnects, drawn uniformly
+	Readings     []time.Duration // ascending; a reading includes events at the same time
+	// Rules route new connections. The first entry applies from time 0. Without rules, a connection
+	// chooses among the Ready replicas.
 	Rules []Rules
-	// Attempts were seen, in any order. One that the model makes takes as long as that of
-	// them to the same replica that began nearest to it, and its answer as that of the one that
-	// was admitted nearest to it; without any, no time.
+	// Attempts holds observed connection attempts, in any order. A simulated attempt takes as long
+	// as the observed attempt to the same replica with the nearest start time. Its first response
+	// takes as long as that of the attempt with the nearest admission time. Without observations,
+	// attempts take no time.
 	Attempts []Attempt
 }
 
@@ -58,14 +58,14 @@ type Plan struct {
 type Event struct {
 	At          time.Duration
 	Kind        EventKind
-	Replica     int // that leaves
+	Replica     int // the replica that leaves
 	How         Departure
-	Connections int // that arrive
-	// Unheard is for how long no connection knows yet of a replica that has become Ready.
+	Connections int // the number of arriving connections
+	// DiscoveryDelay is how long proxies take to learn that the replica is Ready.
 	Unheard time.Duration
 }
 
-// An EventKind says what an Event does.
+// EventKind is the type of an Event.
 type EventKind string
 
 // The kinds of events.
@@ -75,36 +75,37 @@ const (
 	ConnectionsArrive EventKind = "arrive"
 )
 
-// A Departure is how the connections of a replica learn that it left: each at a time
-// drawn uniformly between From and To after that. Until then they hang on it and are
-// told nothing.
+// Departure describes how clients notice that their replica left. Each notices after a delay drawn
+// uniformly between From and To, and hangs without updates until then.
 type Departure struct {
 	From, To time.Duration
-	// Seen are such times that were seen. If there are any, each is one of them instead.
+	// Observed holds measured delays. If it is not empty, delays are drawn from it instead.
 	Seen []time.Duration
-	// Stops is since when a replica that rules still lead to does not answer, after it left,
-	// drawn uniformly. From the first of the ends on until then it refuses connections, and
-	// before that it accepts them, to be ended with the others. See Rules.
+	// Stops is when, after leaving, a replica that is still in the ServiceRules stops responding,
+	// drawn uniformly. Before From it accepts connections, which end with the others. Between From
+	// and Stops it refuses them.
 	Stops Span
-	// Drains sends GOAWAY at once: clients that close on it leave at once, the others
-	// when they are cut or when their own age ends, whichever comes first.
+	// Drains sends GOAWAY immediately. Clients that close on GOAWAY leave at once; the others leave
+	// when the server closes the connection or their age expires.
 	Drains bool
 }
 
-// Cut is a replica whose connections end with it: SIGKILL, and SIGTERM (RuleTerm).
+// Cut returns a Departure in which connections end immediately, as with SIGKILL and SIGTERM
+// (RuleTerm).
 func Cut() Departure { return Departure{} }
 
-// Drain is a server that stops gracefully: GOAWAY, and a cut after shutdownDuration.
+// Drain returns a graceful Departure: the server sends GOAWAY and closes connections after
+// shutdownDuration.
 func Drain(shutdownDuration time.Duration) Departure {
 	return Departure{From: shutdownDuration, To: shutdownDuration, Drains: true}
 }
 
-// Silence is a node that is gone or a process that is stopped: clients notice by their
-// keepalive, between the two times (10 s and 40 s with pilot-agent's).
+// Silence returns the Departure of a lost node or a frozen process. Clients notice through their
+// keepalive between from and to (10 s and 40 s for pilot-agent).
 func Silence(from, to time.Duration) Departure { return Departure{From: from, To: to} }
 
-// Leave lets replicas leave. The first ones are numbered from 0, those that become Ready
-// later go on from there, in order of time; none comes back under its number.
+// Leave returns events in which the given replicas leave. Replicas are numbered from 0 in the order
+// in which they become Ready, and numbers are never reused.
 func Leave(at time.Duration, how Departure, replicas ...int) []Event {
 	var out []Event
 	for _, r := range replicas {
@@ -113,7 +114,7 @@ func Leave(at time.Duration, how Departure, replicas ...int) []Event {
 	return out
 }
 
-// Ready lets a new replica become Ready at each of the times.
+// Ready returns events in which one new replica becomes Ready at each given time.
 func Ready(at ...time.Duration) []Event {
 	var out []Event
 	for _, t := range at {
@@ -122,7 +123,7 @@ func Ready(at ...time.Duration) []Event {
 	return out
 }
 
-// Arrive lets new connections come, evenly spaced between two times.
+// Arrive returns events in which new connections arrive, evenly spaced between from and to.
 func Arrive(connections int, from, to time.Duration) []Event {
 	var out []Event
 	for i, at := range Spaced(connections, from, to) {
@@ -135,7 +136,7 @@ func Arrive(connections int, from, to time.Duration) []Event {
 	return out
 }
 
-// Spaced is n times evenly between two, both included if there are two.
+// Spaced returns n evenly spaced times that start at from and, if n > 1, end at to.
 func Spaced(n int, from, to time.Duration) []time.Duration {
 	out := make([]time.Duration, max(n, 0))
 	for i := range out {
@@ -147,7 +148,7 @@ func Spaced(n int, from, to time.Duration) []time.Duration {
 	return out
 }
 
-// Every is readings from 0 to the end.
+// Every returns reading times from 0 to end at the given interval.
 func Every(interval, end time.Duration) []time.Duration {
 	var out []time.Duration
 	if interval <= 0 {
@@ -159,7 +160,7 @@ func Every(interval, end time.Duration) []time.Duration {
 	return out
 }
 
-// First is the numbers from 0 to n-1, for Leave.
+// FirstReplicas returns the replica numbers 0 to n-1, for use with Leave.
 func First(n int) []int {
 	out := make([]int, max(n, 0))
 	for i := range out {
@@ -168,17 +169,16 @@ func First(n int) []int {
 	return out
 }
 
-// A Restart replaces every replica, a batch at a time: a batch of new ones becomes Ready,
-// as many old ones leave at that moment, and the next batch is begun. With a surge of
-// 100 % the batch is all.
+// Restart describes a rolling restart. When a batch of new replicas becomes Ready, as many old ones
+// leave and the next batch starts. With a surge of 100 %, one batch holds all replicas.
 type Restart struct {
 	Replicas   int
 	Batch      int
-	ReadyAfter time.Duration // from a batch's begin
+	ReadyAfter time.Duration // measured from the start of a batch
 	How        Departure
 }
 
-// Events are those of the restart, nil if no batch can be made.
+// Events returns the events of the restart, or nil if Batch is less than 1.
 func (r Restart) Events() []Event {
 	if r.Batch < 1 {
 		return nil
@@ -195,7 +195,7 @@ func (r Restart) Events() []Event {
 	return out
 }
 
-// sorted are the events by time; those of one time stay in order.
+// sorted returns the events in stable time order.
 func (p Plan) sorted() []Event {
 	out := slices.Clone(p.Events)
 	slices.SortStableFunc(out, func(a, b Event) int { return int(sign(a.At - b.At)) })
@@ -212,7 +212,7 @@ func sign(d time.Duration) int {
 	return 0
 }
 
-// total is the connections there will be and the replicas that will ever have been.
+// total returns the number of connections and replicas that ever exist.
 func (p Plan) total() (connections, replicas int) {
 	connections, replicas = p.Connections, p.Replicas
 	for _, e := range p.Events {
@@ -226,7 +226,7 @@ func (p Plan) total() (connections, replicas int) {
 	return connections, replicas
 }
 
-// Final is the fleet when all events are over.
+// FinalPool returns the pool after all events.
 func (p Plan) Final() Fleet {
 	connections, replicas := p.total()
 	for _, e := range p.Events {
@@ -237,7 +237,7 @@ func (p Plan) Final() Fleet {
 	return Fleet{connections, replicas, p.Lifetime}
 }
 
-// Settled is the time of the last event, 0 of none.
+// LastEventAt returns the time of the last event, or 0 if there is none.
 func (p Plan) Settled() time.Duration {
 	var last time.Duration
 	for _, e := range p.Events {
@@ -246,7 +246,7 @@ func (p Plan) Settled() time.Duration {
 	return last
 }
 
-// Validate says what is wrong with a plan.
+// Validate returns an error if the plan cannot be simulated.
 func (p Plan) Validate() error {
 	if err := p.Lifetime.Validate(); err != nil {
 		return err

@@ -1,15 +1,14 @@
 package connmodel
 
-// An entry is when something happens to a connection. It is void once the connection's
-// stamp is another.
+// entry is a connection's next scheduled event. It is obsolete once the connection's stamp changes.
 type entry struct {
 	at    float64
 	conn  int32
 	stamp uint32
 }
 
-// A queue is a heap of four children each, by time: half as deep as a binary one, and four
-// entries lie in one line of the cache.
+// queue is a 4-ary min-heap by time. It is half as deep as a binary heap, and four entries fit in a
+// cache line.
 type queue struct{ heap []entry }
 
 func (q *queue) push(e entry) {
@@ -36,7 +35,7 @@ func (q *queue) pop() {
 	}
 }
 
-// replace puts another entry in the place of the first.
+// replace removes the first entry and inserts e.
 func (q *queue) replace(e entry) {
 	heap := q.heap
 	i := 0

@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// Rules are what a proxy of the Service wrote, as kube-proxy does: the replicas among
-// which connections choose until the next rules are in force. They may name replicas that
-// have left, and miss some that are Ready. None refuses every connection.
+// ServiceRules is one version of kube-proxy's rules for the Service: the replicas that new
+// connections can reach. It may include replicas that have left and omit Ready ones. An empty list
+// refuses every connection.
 type Rules struct {
 	Since    Span // drawn uniformly
 	Replicas []int
 }
 
-// A Span is between which times something happened.
+// Span is the interval in which something happened.
 type Span struct{ From, To time.Duration }
 
-// DialTimeout is after how long pilot-agent takes a replica that does not answer for one
-// that cannot be reached (RuleDial).
+// DialTimeout is how long pilot-agent waits for an unresponsive replica (RuleDial).
 const DialTimeout = 5 * time.Second
 
-// validateRules wants rules since 0, in order, and of replicas that have been Ready.
+// validateRules checks that the rules start at time 0, are in order, and name only replicas that
+// have been Ready.
 func (p Plan) validateRules() error {
 	readyAt := make([]time.Duration, p.Replicas)
 	for _, e := range p.sorted() {
@@ -49,17 +49,18 @@ func (p Plan) validateRules() error {
 	return nil
 }
 
-// departed is a replica that left, to which rules may still lead. Times are of the run.
+// departed is a replica that has left but may still be in the rules. Times are seconds since the
+// start of the run.
 type departed struct {
 	left      bool
-	cut, over float64 // between these its connections end
-	silent    float64 // since when nothing answers there
+	cut, over float64 // its connections end in this interval
+	silent    float64 // when it stops responding
 }
 
-// refuses says whether nobody accepts any more.
+// refuses reports whether the replica no longer accepts connections at t.
 func (d departed) refuses(t float64) bool { return d.left && t >= d.cut }
 
-// between draws a time.
+// between draws a time uniformly from the interval.
 func (s *Simulator) between(from, to float64) float64 {
 	if to <= from {
 		return from
@@ -67,7 +68,7 @@ func (s *Simulator) between(from, to float64) float64 {
 	return from + s.uniform()*(to-from)
 }
 
-// drawRules draws since when the run's rules are in force.
+// drawRules draws the time at which each version of the rules takes effect.
 func (s *Simulator) drawRules() {
 	s.rulesAt = s.rulesAt[:0]
 	for _, r := range s.plan.Rules {
@@ -76,7 +77,7 @@ func (s *Simulator) drawRules() {
 	s.rulesAt = append(s.rulesAt, never)
 }
 
-// enforce lets rules lead from now on.
+// enforce routes new connections by r from now on.
 func (s *Simulator) enforce(r Rules) {
 	s.led = s.led[:0]
 	for _, replica := range r.Replicas {
@@ -84,8 +85,8 @@ func (s *Simulator) enforce(r Rules) {
 	}
 }
 
-// depart notes what becomes of a replica that is asked yet, or that rules still lead to.
-// Only the network of a pod ends.
+// depart records when a leaving replica closes its connections and stops responding. Only a pod
+// behind a Service stops responding, when its network is removed.
 func (s *Simulator) depart(replica int32, how Departure, t float64) {
 	d := departed{left: true, cut: t + how.From.Seconds(), over: t + how.To.Seconds(), silent: never}
 	if len(s.plan.Rules) > 0 {
@@ -94,8 +95,8 @@ func (s *Simulator) depart(replica int32, how Departure, t float64) {
 	s.gone[replica] = d
 }
 
-// inVain is an attempt at a replica that does not accept any more: when it fails, or what
-// follows if it has.
+// failAttempt handles an attempt on a replica that no longer accepts connections. It returns the
+// time of the retry, or of the dial timeout.
 func (s *Simulator) inVain(i int32, d departed, t float64) float64 {
 	if t < d.silent {
 		return s.backOff(i, t)
@@ -103,14 +104,14 @@ func (s *Simulator) inVain(i int32, d departed, t float64) float64 {
 	return s.fail(i, t+DialTimeout.Seconds())
 }
 
-// fail lets an attempt fail at a time that is told.
+// fail schedules an attempt to fail at t.
 func (s *Simulator) fail(i int32, t float64) float64 {
 	s.state[i] = fails
 	return t
 }
 
-// keepWaiting is a connection that waits for its admission by a replica that leaves: it is
-// admitted yet, or cut before.
+// keepWaiting handles a connection that awaits admission by a leaving replica. It fails if the
+// replica closes its connections first.
 func (s *Simulator) keepWaiting(i int32, d departed) {
 	if !d.refuses(s.starts[i]) {
 		return

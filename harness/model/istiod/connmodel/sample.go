@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A Sample is one number from each of several runs, in order of size. Some runs may have
-// none: something that did not happen by the last reading. Those count as later than any.
+// Sample holds one value from each of several runs, sorted. Missing counts runs in which the event
+// did not happen by the last reading; they rank above all values.
 type Sample struct {
 	Values  []float64 // sorted
 	Missing int
@@ -18,8 +18,8 @@ func newSample(values []float64, missing int) Sample {
 	return Sample{values, missing}
 }
 
-// Quantile is the value below which a share p of the runs lies, interpolated. Not ok of
-// an empty sample, and where the quantile lies among the runs that have no number.
+// Quantile returns the interpolated p-quantile. It returns false if the sample is empty or the
+// quantile falls among the missing runs.
 func (s Sample) Quantile(p float64) (float64, bool) {
 	runs := len(s.Values) + s.Missing
 	if runs == 0 || p < 0 || p > 1 || math.Ceil(p*float64(runs-1)) > float64(len(s.Values)-1) {
@@ -28,7 +28,7 @@ func (s Sample) Quantile(p float64) (float64, bool) {
 	return quantile(s.Values, p*float64(runs-1)), true
 }
 
-// Rank is the share of the runs whose number is at most x, 0 of an empty sample.
+// Rank returns the fraction of runs with a value of at most x, or 0 for an empty sample.
 func (s Sample) Rank(x float64) float64 { return s.below(math.Nextafter(x, math.Inf(1))) }
 
 func (s Sample) below(x float64) float64 {
@@ -36,15 +36,15 @@ func (s Sample) below(x float64) float64 {
 	return float64(n) / float64(max(len(s.Values)+s.Missing, 1))
 }
 
-// Holds says whether x lies in the middle share of the runs, such as 0.99 of them; never
-// in an empty sample.
+// IsWithinCentral reports whether x lies within the given central fraction of the runs, such as
+// 0.99. It is false for an empty sample.
 func (s Sample) Holds(x, share float64) bool {
 	tail := (1 - share) / 2
 	return len(s.Values) > 0 && s.Rank(x) >= tail && 1-s.below(x) >= tail
 }
 
-// Usual is the range of the middle 99.9 % of the runs, which is all of fewer than 2,000. An end
-// that lies among the runs that have no number is +Inf.
+// UsualRange returns the range of the central 99.9 % of the runs, or of all runs if there are fewer
+// than 2,000. An end that falls among the missing runs is +Inf.
 func (s Sample) Usual() (low, high float64) {
 	at := func(i int) float64 {
 		if i < 0 || i >= len(s.Values) {
@@ -57,10 +57,9 @@ func (s Sample) Usual() (low, high float64) {
 	return at(rare), at(runs - 1 - rare)
 }
 
-// Reach is how far chance goes beyond the runs that have a number: of a thousand, a hundred
-// times as many would hardly have one outside. What lies between one run in ten and one in
-// a hundred is added twice, which is right of an exponential tail and too much of a normal
-// one. Nothing lies between those of an empty sample.
+// ExtremeRange extrapolates the range that about 100,000 runs would cover from a sample of 1,000.
+// It extends each end by twice the distance between the 10 % and 1 % tail quantiles, which is right
+// for an exponential tail and generous for a normal one. An empty sample gives an empty range.
 func (s Sample) Reach() (low, high float64) {
 	if len(s.Values) == 0 {
 		return math.Inf(1), math.Inf(-1)
@@ -69,13 +68,13 @@ func (s Sample) Reach() (low, high float64) {
 	return at(0) - 2*(at(0.1)-at(0.01)), at(1) + 2*(at(0.99)-at(0.9))
 }
 
-// Mean is that of the runs that have a number, 0 of none.
+// Mean returns the mean of the values, or 0 if there are none.
 func (s Sample) Mean() float64 { return mean(s.Values) }
 
-// SD is their sample standard deviation, 0 of fewer than two.
+// SD returns the sample standard deviation, or 0 for fewer than two values.
 func (s Sample) SD() float64 { return deviation(s.Values, mean(s.Values)) }
 
-// quantile is the value at a position between two of a sorted slice.
+// quantile interpolates a sorted slice at a fractional index.
 func quantile[F float32 | float64](sorted []F, position float64) float64 {
 	low := int(position)
 	value := float64(sorted[low])

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// A ScaleOut is replicas that become Ready at 0 beside those that a fleet in equilibrium
-// is connected to. Connections may join at the same time; they choose among all.
+// ScaleOut describes new replicas that become Ready at time 0 in a pool in equilibrium. Connections
+// that join at the same time choose among all replicas.
 type ScaleOut struct {
-	Connections int // before
+	Connections int // before the scale-out
 	Joining     int
 	From, To    int // Ready replicas before and after
 	Lifetime    Lifetime
 }
 
-// Validate refuses what is no scale-out.
+// Validate rejects values that do not describe a scale-out.
 func (s ScaleOut) Validate() error {
 	switch {
 	case s.From < 1:
@@ -28,10 +28,10 @@ func (s ScaleOut) Validate() error {
 	return s.Lifetime.Validate()
 }
 
-// Fleet is what there is in the end.
+// FinalPool returns the pool after the scale-out.
 func (s ScaleOut) Fleet() Fleet { return Fleet{s.Connections + s.Joining, s.To, s.Lifetime} }
 
-// Unmoved is the share of all connections that have not yet chosen among all replicas.
+// Unmoved returns the fraction of connections that have not yet chosen among all replicas at t.
 func (s ScaleOut) Unmoved(t time.Duration) float64 {
 	all := s.Connections + s.Joining
 	if all <= 0 {
@@ -46,8 +46,8 @@ func (s ScaleOut) CoV(t time.Duration) float64 {
 	return excess(s.Unmoved(t), float64(s.From), s.Fleet())
 }
 
-// excess is the CoV of a fleet of which a share sits on a few of its replicas only, and
-// the rest on all: the counts are multinomial. 0 without connections.
+// excess returns the CoV of a pool in which the fraction unmoved is on only carriers replicas and
+// the rest is spread over all. The counts are multinomial. It is 0 without connections.
 func excess(unmoved, carriers float64, f Fleet) float64 {
 	if f.Connections <= 0 {
 		return 0
@@ -64,8 +64,7 @@ func concentration(k int, carriers float64) float64 {
 	return math.Sqrt((float64(k) - carriers) / carriers)
 }
 
-// OldOverMean is what a replica that was there before is expected to have, in means of
-// all.
+// OldOverMean returns the expected ratio of an original replica's connections to the mean at t.
 func (s ScaleOut) OldOverMean(t time.Duration) float64 {
 	unmoved := s.Unmoved(t)
 	if s.From < 1 {
@@ -82,14 +81,14 @@ func (s ScaleOut) NewMean(t time.Duration) float64 {
 	return (1 - s.Unmoved(t)) * float64(s.Connections+s.Joining) / float64(s.To)
 }
 
-// HardEnd is when the last connection from before has ended. An endless life has none:
-// the fleet stays as uneven as it is.
+// RebalanceTime returns when the last original connection has ended. It returns false for an
+// unlimited lifetime, with which the pool never rebalances.
 func (s ScaleOut) HardEnd() (time.Duration, bool) {
 	return s.Lifetime.Longest(), !s.Lifetime.Endless()
 }
 
-// EvenAt is when the expected CoV falls to what counts as even, by bisection. With an
-// endless life that may be never.
+// EvenAt returns when the expected CoV falls to EvenThreshold, found by bisection. With an
+// unlimited lifetime that may never happen.
 func (s ScaleOut) EvenAt() (time.Duration, bool) {
 	limit := s.Fleet().EvenBelow()
 	if s.CoV(0) <= limit {
@@ -110,8 +109,9 @@ func (s ScaleOut) EvenAt() (time.Duration, bool) {
 	return end, true
 }
 
-// Plan is the scale-out for the simulator, with a proxy's gap and no request limit, read
-// each second until a fifth of the longest life after the end, an hour if it is endless.
+// Plan returns a simulation of the scale-out with Envoy's reconnect delay and no request limit. It
+// takes a reading every second for 1.2 times the longest lifetime, or for an hour if that is
+// unlimited.
 func (s ScaleOut) Plan() Plan {
 	return Plan{
 		Connections: s.Connections, Replicas: s.From, Lifetime: s.Lifetime, Start: Equilibrium, Gap: EnvoyGap,
@@ -120,7 +120,7 @@ func (s ScaleOut) Plan() Plan {
 	}
 }
 
-// horizon is when everything has chosen anew, and some time after that.
+// horizon returns a duration that covers the rebalancing, plus a margin.
 func horizon(l Lifetime) time.Duration {
 	if l.Endless() {
 		return time.Hour

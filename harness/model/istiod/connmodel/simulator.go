@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// A Simulator plays one plan as often as it is asked to. It keeps its memory between
-// runs and must not be used by two goroutines at a time.
+// Simulator runs one plan repeatedly and reuses its buffers. It is not safe for concurrent use.
 type Simulator struct {
 	plan     Plan
 	events   []Event
@@ -19,61 +18,61 @@ type Simulator struct {
 	gap      float64
 	base     float64
 	cap      float64
-	interval float64 // between admissions of one replica, 0 without a limit
-	limit    float64 // of the CoV that counts as even
+	interval float64 // seconds between admissions by one replica; 0 without a limit
+	limit    float64 // highest CoV that counts as even
 	settled  time.Duration
 
 	rng   rand.PCG
 	queue queue
 
-	// Of each connection.
+	// Indexed by connection.
 	state    []state
 	where    []int32
 	stamp    []uint32
 	attempt  []uint8
-	like     []Attempt // that was seen, its last one
-	ends     []float64 // of its life, once accepted
+	like     []Attempt // the observed attempt that times the latest simulated one
+	ends     []float64 // end of its lifetime, once accepted
 	starts   []float64 // when it is served, once accepted
 	orphaned []float64 // when its replica left; negative for none
 
-	// Of each replica.
+	// Indexed by replica.
 	count []int32
 	token []float64 // when it may next admit
-	heard []float64 // since when connections know that it is Ready
+	heard []float64 // when proxies learn that it is Ready
 	gone  []departed
 	seen  []seen
 
-	ready      []int32   // replicas
-	led        []int32   // replicas that rules lead to
-	rulesAt    []float64 // since when rules are in force
+	ready      []int32   // Ready replicas
+	led        []int32   // replicas in the current rules
+	rulesAt    []float64 // when each version of the rules takes effect
 	known      int       // replicas that have been Ready
-	arrived    int       // connections
+	arrived    int       // connections created so far
 	connected  int64
 	hanging    int
 	waiting    int
-	squares    int64 // of the Ready replicas' counts, summed
+	squares    int64 // sum of the squared counts of Ready replicas
 	connects   int
-	countedTo  int // connects at the reading before
+	countedTo  int // value of connects at the previous reading
 	refusals   int
 	lastOrphan float64
 }
 
-// A state is what a connection's next entry in the queue means.
+// state determines what a connection's next queue entry does.
 type state uint8
 
 const (
-	waits    state = iota // for a reconnect: tries
-	asks                  // a replica: is admitted or refused
-	admitted              // by the request limit, or later: is served
-	served                // ages: ends
-	hangs                 // on a replica that left: notices
-	fails                 // to connect, or was refused: backs off
+	waits    state = iota // waiting to reconnect; next it tries a replica
+	asks                  // reached a replica; next it is admitted or rejected
+	admitted              // passed the request limit; next it is served
+	served                // connected; next its lifetime ends
+	hangs                 // on a replica that left; next it notices
+	fails                 // failed or rejected; next it backs off
 )
 
 // never is later than anything.
 const never = math.MaxFloat64
 
-// NewSimulator checks the plan.
+// NewSimulator validates the plan and returns a Simulator for it.
 func NewSimulator(plan Plan) (*Simulator, error) {
 	if err := plan.Validate(); err != nil {
 		return nil, err
@@ -105,8 +104,8 @@ func NewSimulator(plan Plan) (*Simulator, error) {
 	return s, nil
 }
 
-// Run plays the plan once and overwrites path, whose memory it uses again. The same seed
-// gives the same path.
+// Run simulates the plan once and overwrites path, reusing its memory. The same seed gives the same
+// result.
 func (s *Simulator) Run(seed uint64, path *Path) {
 	s.reset(seed, path)
 	read, event, rules := 0, 0, min(1, len(s.plan.Rules))
@@ -183,7 +182,7 @@ func scramble(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// uniform is from 0 to 1, without 1.
+// uniform returns a random number in [0, 1).
 func (s *Simulator) uniform() float64 { return float64(s.rng.Uint64()>>11) / (1 << 53) }
 
 // choices are the replicas among which a connection chooses.
@@ -194,14 +193,14 @@ func (s *Simulator) choices() []int32 {
 	return s.ready
 }
 
-// choose is one of the choices; there must be one.
+// choose returns a random element of choices, which must not be empty.
 func (s *Simulator) choose() int32 {
 	among := s.choices()
 	i, _ := bits.Mul64(s.rng.Uint64(), uint64(len(among)))
 	return among[i]
 }
 
-// happen plays one of the plan's events.
+// applyEvent applies one of the plan's events.
 func (s *Simulator) happen(e Event, t float64) {
 	switch e.Kind {
 	case ReplicaReady:
@@ -223,7 +222,7 @@ func (s *Simulator) admitReplica() {
 	s.known++
 }
 
-// newConnection is one that waits and is not yet counted.
+// newConnection adds a waiting connection. The caller updates the counters.
 func (s *Simulator) newConnection() int32 {
 	i := int32(s.arrived)
 	s.arrived++
@@ -288,14 +287,14 @@ func (s *Simulator) hang(i int32, how Departure, t float64) {
 	s.queue.push(entry{notices, i, s.stamp[i]})
 }
 
-// lose lets a connection that belongs nowhere wait, and returns when it tries.
+// lose marks a connection as disconnected and returns when it retries.
 func (s *Simulator) lose(i int32, t float64) float64 {
 	s.state[i], s.attempt[i] = waits, 0
 	s.waiting++
 	return t + s.uniform()*s.gap
 }
 
-// step plays the first entry of the queue.
+// step processes the first entry of the queue.
 func (s *Simulator) step(path *Path) {
 	e := s.queue.heap[0]
 	if s.stamp[e.conn] != e.stamp {
@@ -310,8 +309,7 @@ func (s *Simulator) step(path *Path) {
 	s.queue.replace(e)
 }
 
-// next does to a connection what its state says and returns when something happens to it
-// again.
+// next advances a connection to its next state and returns the time of its next event.
 func (s *Simulator) next(i int32, t float64, path *Path) float64 {
 	switch s.state[i] {
 	case served:
@@ -335,7 +333,7 @@ func (s *Simulator) next(i int32, t float64, path *Path) float64 {
 	return s.try(i, t, path)
 }
 
-// try chooses a replica and asks it, which may take time.
+// try chooses a replica and starts a connection attempt, which may take time.
 func (s *Simulator) try(i int32, t float64, path *Path) float64 {
 	heard := func(r int32) bool { return s.heard[r] <= t }
 	if !slices.ContainsFunc(s.choices(), heard) {
@@ -352,8 +350,8 @@ func (s *Simulator) try(i int32, t float64, path *Path) float64 {
 	return s.ask(i, t, path)
 }
 
-// ask has the replica, which accepts the connection, admit it, now or within a second, or
-// refuse it.
+// requestAdmission applies the replica's request limit. The stream is admitted within a second or
+// rejected.
 func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 	r := s.where[i]
 	gone := s.gone[r]
@@ -374,7 +372,7 @@ func (s *Simulator) ask(i int32, t float64, path *Path) float64 {
 	}
 	start += s.seen[r].admitted.Nearest(time.Duration(start * float64(time.Second))).Answer.Seconds()
 	s.starts[i] = start
-	if gone.refuses(start) { // cut while it waits
+	if gone.refuses(start) { // the replica closes the connection during the wait
 		return s.fail(i, gone.cut)
 	}
 	// The age runs from the acceptance of the connection, not from the admission of the

@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// A Tolerance is how far a single run may be off without being unusual. The readings of a
-// run are correlated, so the limits are not binomial ones: they are quantiles of what the
-// simulated runs themselves do, each held against the bands.
+// Tolerance is how far one run may deviate from the bands and still be normal. Readings within a
+// run are correlated, so the limits are quantiles of the simulated runs' own deviations rather than
+// binomial limits.
 type Tolerance struct {
 	Readings int
-	// Scatter is the root mean square of the readings' distances from the means, in
-	// standard deviations, that 99.9 % of the runs have at most: how far off a run is
-	// throughout.
+	// Scatter limits the root mean square distance of a run's readings from the means, in standard
+	// deviations. 99.9 % of the simulated runs stay within it.
 	Scatter  float64
-	Distance float64 // 99.9 % are never farther from the mean, in standard deviations
+	Distance float64 // the same limit for the single farthest reading
 
-	// How far chance takes each of the two, see Sample.Reach.
+	// The extrapolated extremes of both limits; see Sample.ExtremeRange.
 	scatterReach, distanceReach float64
 }
 
@@ -45,7 +44,7 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	return bands, out
 }
 
-// limits of how far the runs are off: what 99.9 % of them keep, and what chance reaches.
+// limits returns the 99.9 % quantile of the deviations and their extrapolated extreme.
 func limits(off []float64) (usual, reach float64) {
 	sample := newSample(slices.Clone(off), 0)
 	usual, _ = sample.Quantile(coverage)
@@ -53,30 +52,30 @@ func limits(off []float64) (usual, reach float64) {
 	return usual, reach
 }
 
-// An Observation is what was read of a fleet at one time.
+// Observation is a metric value measured at one time.
 type Observation struct {
 	At    time.Duration
 	Value float64
 }
 
-// An Outcome is an observed run held against the bands.
+// Outcome is the result of comparing an observed run with the bands.
 type Outcome struct {
 	Metric Metric
 	Inside bool
-	// Chance: inside, or outside by no more than a run of the model may be.
+	// WithinChance is true if the run is inside the tolerance, or outside by no more than random
+	// variation can explain.
 	Chance    bool
 	Outside   int     // readings outside the band
-	Share     float64 // of the readings
+	Share     float64 // Outside as a fraction of all readings
 	Scatter   float64 // see Tolerance
-	Distance  float64 // the greatest from the mean, in standard deviations
+	Distance  float64 // largest distance from the mean, in standard deviations
 	Worst     Observation
 	WorstBand Band
 	Tolerance Tolerance
 }
 
-// Check holds readings of one run against the bands. Each must be at the time of one of
-// the plan's readings: give the plan the times at which the fleet was really read. There
-// may be fewer; none at all is an error.
+// Check compares one run's observations with the bands. There must be at least one, and each must
+// be at one of the plan's reading times, so build the plan from the real observation times.
 func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 	switch {
 	case b.values[m] == nil:
@@ -99,7 +98,7 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 	return b.hold(m, observed, readings, bands, tolerance), nil
 }
 
-// hold has, for each observation, the number of its reading and its band.
+// compare computes the Outcome. readings and bands hold each observation's reading index and band.
 func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
 	out := Outcome{Metric: m, Tolerance: tolerance, Distance: -1}
 	for i, o := range observed {
@@ -119,7 +118,7 @@ func (b *Bands) hold(m Metric, observed []Observation, readings []int, bands []B
 	return out
 }
 
-// String is one line for a reader.
+// String returns a one-line summary.
 func (o Outcome) String() string {
 	word := "outside"
 	if o.Inside {

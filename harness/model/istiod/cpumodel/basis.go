@@ -2,7 +2,7 @@ package cpumodel
 
 import "reckon.dev/reckon/harness/model/sourceref"
 
-// Tags at which the rules were read.
+// The releases that the cited line numbers refer to.
 const (
 	istioTag      = "v0.0.0-20260827124520-eed52ebb66ad"
 	kubernetesTag = "v1.37.2"
@@ -21,20 +21,20 @@ func basis(of ...sourceref.Basis) []string {
 	return out
 }
 
-// ChartBasis is where the chart's GOMAXPROCS was read. Istio 1.32 removed it from all
-// charts.
+// ChartBasis returns the source locations of the chart's GOMAXPROCS setting. Istio 1.32 removed it
+// from all charts.
 func ChartBasis() []string {
 	return basis(
 		sourceref.Basis{Source: "manifests/charts/istio-control/istio-discovery/templates/deployment.yaml", Line: 227, Tag: istioTag, Note: "GOMAXPROCS from limits.cpu, divisor 1"},
 		sourceref.Basis{Source: "pkg/api/v1/resource/helpers.go", Line: 148, Tag: kubernetesTag, Note: "rounded up"})
 }
 
-// RuntimeBasis is where Go's own GOMAXPROCS was read.
+// RuntimeBasis returns the source location of Go's default GOMAXPROCS.
 func RuntimeBasis() []string {
 	return basis(sourceref.Basis{Source: "src/runtime/cgroup_linux.go", Line: 112, Tag: goTag, Note: "adjustCgroupGOMAXPROCS: rounded up, 2 at least"})
 }
 
-// ThrottleBasis is where istiod's own limits were read.
+// ThrottleBasis returns the source locations of istiod's push and request limits.
 func ThrottleBasis() []string {
 	return basis(
 		sourceref.Basis{Source: "pilot/pkg/features/tuning.go", Line: 55, Tag: istioTag, Note: "PushThrottle is min(15 + 5*GOMAXPROCS, 100)"},
@@ -42,12 +42,12 @@ func ThrottleBasis() []string {
 		sourceref.Basis{Source: "pilot/pkg/xds/discovery.go", Line: 607, Tag: istioTag, Note: "a stream waits a second for its turn"})
 }
 
-// PeriodBasis is where the kernel counts periods.
+// PeriodBasis returns the source location where the kernel counts CFS periods.
 func PeriodBasis() []string {
 	return basis(sourceref.Basis{Source: "kernel/sched/fair.c", Line: 6292, Tag: linuxTag, Note: "do_sched_cfs_period_timer counts periods while somebody asks for time, and as throttled those at whose end somebody waits"})
 }
 
-// SliceBasis says how much of a quota can be out of reach.
+// SliceBasis returns the sources that explain how much of a quota other CPUs can hold unused.
 func SliceBasis() []string {
 	return append(PeriodBasis(), "Documentation/scheduler/sched-bwc.rst (v6.18): CPUs take the quota in slices of 5 ms, keep them over periods, and give back all but 1 ms when they are idle")
 }

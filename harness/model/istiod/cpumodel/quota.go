@@ -1,11 +1,10 @@
-// Package cpumodel is the answer key for limits on CPU: how many processors Istio's
-// chart and Go's runtime make of one, and how many of the kernel's periods can have
-// been throttled, given what was used. It is pure.
+// Package cpumodel predicts the effects of a CPU limit: the GOMAXPROCS that Istio's chart and the
+// Go runtime derive from it, and how many CFS periods can have been throttled for a given usage. It
+// does no I/O.
 //
-// The kernel gives a group Quota of CPU time in each Period, in slices for each CPU.
-// Who finds nothing left waits for the next period; a period at whose end somebody
-// waits is counted as throttled. A period in which nobody asked for time is, but for
-// the first one in a row, not counted at all.
+// In each Period the kernel grants a cgroup its Quota of CPU time, in per-CPU slices. A task that
+// finds no quota left waits for the next period, and a period that ends with a waiting task counts
+// as throttled. Of consecutive idle periods, only the first is counted.
 package cpumodel
 
 import (
@@ -18,17 +17,16 @@ import (
 )
 
 const (
-	// Period is what kubelets set, and the kernel's own default.
+	// Period is the CFS period that the kubelet sets, which is also the kernel's default.
 	Period = 100 * time.Millisecond
 	// Slice is what a CPU takes of the quota at a time (sched_cfs_bandwidth_slice_us).
 	Slice = 5 * time.Millisecond
-	// Tick is by how much a CPU may overrun what it has: it is looked at 250 times a
-	// second or more often, in the kernels of distributions.
+	// Tick is how long a CPU can overrun its slice. Distribution kernels check at least 250 times
+	// per second.
 	Tick = 4 * time.Millisecond
 )
 
-// Limit is limits.cpu in thousandths of a core. It reads as Kubernetes writes it:
-// "600m", 1, "1.5".
+// Limit is limits.cpu in millicores. It accepts the Kubernetes forms "600m", 1 and "1.5".
 type Limit int
 
 // Core is a limit of one core.
@@ -42,10 +40,10 @@ func (l Limit) String() string {
 	return strconv.Itoa(int(l)) + "m"
 }
 
-// ParamType names the form for lists of parameters.
+// ParamType returns the type name shown in parameter lists.
 func (Limit) ParamType() string { return "cores, such as 600m or 2" }
 
-// Pattern is that of the text form.
+// Pattern is the regular expression for the text form of a Limit.
 const Pattern = `^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$`
 
 var pattern = regexp.MustCompile(Pattern)
@@ -72,7 +70,7 @@ func (l *Limit) UnmarshalJSON(raw []byte) error {
 	return err
 }
 
-// Cores is the limit as a number.
+// Cores returns the limit in cores.
 func (l Limit) Cores() float64 { return float64(l) / float64(Core) }
 
 // Quota is the CPU time of one period.
@@ -82,22 +80,22 @@ func (l Limit) Quota() time.Duration { return Period * time.Duration(l) / time.D
 // Later charts leave it to Go, see RuntimeProcs.
 func (l Limit) ChartProcs() int { return int((l + Core - 1) / Core) }
 
-// RuntimeProcs is GOMAXPROCS as Go's runtime chooses it, from 1.25 on, where nobody
-// set it, on a machine of so many CPUs: the limit rounded up, but 2 at least.
+// RuntimeProcs returns the default GOMAXPROCS of Go 1.25 and later: the limit rounded up, at least
+// 2, and at most cpus.
 func (l Limit) RuntimeProcs(cpus int) int { return min(max(l.ChartProcs(), 2), cpus) }
 
-// MostPeriods is how many periods can be counted in a time.
+// MaxPeriods returns the most CFS periods that can be counted within span.
 func MostPeriods(span time.Duration) int64 { return int64(span/Period) + 1 }
 
-// Burst is a stretch of work that nothing but the limit holds up.
+// Burst describes CPU-bound work that only the limit slows down.
 type Burst struct {
-	// Took is how long it takes, and Throttled how many of its periods are throttled.
+	// Took is the wall-clock duration, and Throttled the number of throttled periods.
 	Took      time.Duration
 	Throttled int
 }
 
-// Burst is what becomes of so much CPU time that is asked for at once by so many
-// processors, where it begins with a period.
+// Burst predicts how the given CPU time runs on procs processors, starting at the beginning of a
+// period.
 func (l Limit) Burst(work time.Duration, procs int) Burst {
 	per := min(l.Quota(), Period*time.Duration(procs))
 	full := int(work / per)
@@ -112,34 +110,34 @@ func (l Limit) Burst(work time.Duration, procs int) Burst {
 	return b
 }
 
-// Account is whose use is held against the kernel's count.
+// Cgroup describes a CPU-limited cgroup whose usage is compared with the kernel's counters.
 type Account struct {
 	Limit Limit
-	// CPUs of the machine.
+	// CPUs is the number of CPUs of the machine.
 	CPUs int
 }
 
-// Count is what was counted over a time.
+// CPUStats holds the increase of a cgroup's CPU counters over Span.
 type Count struct {
 	Span time.Duration
-	// Use is CPU time; Lost is for how long CPUs waited, all together.
+	// Use is the CPU time used. Lost is the throttled time, summed over all CPUs.
 	Use, Lost          time.Duration
 	Periods, Throttled int64
 }
 
-// Exhausted is what is used at least in a period that is throttled: the quota, but
-// for the slices that other CPUs hold. It is 0 or less where they can hold all of it.
+// MinThrottledUsage returns the minimum CPU time used in a throttled period: the quota minus the
+// slices that other CPUs hold. It is 0 or less if they can hold the whole quota.
 func (a Account) Exhausted() time.Duration {
 	return a.Limit.Quota() - time.Duration(a.CPUs-1)*Slice
 }
 
-// edge is what the first period of a time may have used before it, and what CPUs held
-// or owed when it began.
+// carryOver returns the uncertainty at the start of a span: the quota used earlier in its first
+// period, plus the slices that CPUs held or overran.
 func (a Account) edge() time.Duration {
 	return a.Limit.Quota() + time.Duration(a.CPUs)*(Slice+Tick)
 }
 
-// Most is how many of the periods can have been throttled: each used up the quota.
+// MaxThrottled returns how many periods can have been throttled, given that each used up the quota.
 func (a Account) Most(c Count) int64 {
 	if a.Exhausted() <= 0 {
 		return c.Periods
@@ -147,10 +145,10 @@ func (a Account) Most(c Count) int64 {
 	return min(c.Periods, int64((c.Use+a.edge())/a.Exhausted()))
 }
 
-// Least is how many must have been throttled for so much time to be lost. Use says
-// nothing of it: a program that uses all of its limit evenly is never throttled. On
-// more than two CPUs time is lost in periods that are not counted too, since what one
-// CPU gives back lets another go on.
+// MinThrottled returns how many periods must have been throttled to explain the throttled time.
+// Usage gives no bound, because a program that uses its limit evenly is never throttled. With more
+// than two CPUs the result is 0: one CPU can release quota to another, so time is also lost in
+// periods not counted as throttled.
 func (a Account) Least(c Count) int64 {
 	if a.CPUs > 2 {
 		return 0
@@ -162,7 +160,7 @@ func (a Account) Least(c Count) int64 {
 	return int64(max(c.Lost-a.edge(), 0) / most)
 }
 
-// MostUse is the CPU time that the limit lets pass in a time.
+// MaxUsage returns the most CPU time that the limit allows within span.
 func (a Account) MostUse(span time.Duration) time.Duration {
 	if most := time.Duration(a.CPUs) * span; most < a.Limit.Quota()*time.Duration(MostPeriods(span)) {
 		return most

@@ -2,29 +2,28 @@ package memmodel
 
 import "fmt"
 
-// Hypothesis is a law that somebody gave: bytes for istiod alone, and bytes for each
-// pair of a connection and an endpoint in the mesh. It has no other terms.
+// Hypothesis is a user-supplied memory formula: Base bytes for istiod itself, plus PerPair bytes
+// for each pair of a connection and a mesh endpoint.
 type Hypothesis struct{ Base, PerPair float64 }
 
-// Reported is the law that an operator of a large mesh fitted to the working set of istiod's
-// pods, day by day: "240 MB + 400 B x connections per pod x endpoints in the cluster".
+// ReportedHypothesis returns the formula that an operator of a large mesh fitted to the daily
+// working set of istiod's pods: "240 MB + 400 B x connections per pod x endpoints in the cluster".
 func Reported() Hypothesis { return Hypothesis{Base: 240e6, PerPair: 400} }
 
-// At is the hypothesis' value, in bytes.
+// At returns the bytes that the hypothesis predicts for a load.
 func (h Hypothesis) At(l Load) float64 {
 	return h.Base + h.PerPair*float64(l.Connections)*float64(l.Endpoints)
 }
 
-// Verdict is a hypothesis held against a law.
+// Verdict is the result of comparing a hypothesis with measurements.
 type Verdict struct {
 	Accepted bool
-	// Against are the terms whose interval does not contain what the hypothesis says.
+	// Mismatches describes the terms whose confidence interval excludes the hypothesis.
 	Against []string
 }
 
-// Against holds the hypothesis against measurements: its coefficients against the
-// intervals at a level of those of a law that is in proportion to the endpoints, as it
-// is, where what it leaves out is 0.
+// Evaluate fits a regression with exponent 1 and compares the hypothesis with its confidence
+// intervals at the given level. Terms that the hypothesis omits count as 0.
 func (h Hypothesis) Against(all []Observation, level float64) (Verdict, error) {
 	l, err := FitProportional(all)
 	if err != nil {
@@ -41,7 +40,7 @@ func (h Hypothesis) Against(all []Observation, level float64) (Verdict, error) {
 	return v, nil
 }
 
-// Bytes writes a number of bytes for people, with three digits: "83.1 B", "240 MB".
+// FormatBytes formats a size with three significant digits, such as "83.1 B" or "240 MB".
 func Bytes(b float64) string {
 	size, unit := b, "B"
 	for _, next := range []string{"kB", "MB", "GB"} {

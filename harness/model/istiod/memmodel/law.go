@@ -8,33 +8,33 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// Load is what a replica's memory is for.
+// Load holds the inputs that determine a replica's memory use.
 type Load struct {
 	// Connections of proxies to the replica.
 	Connections int `json:"connections"`
 	// Endpoints of all services in the mesh.
 	Endpoints int `json:"endpoints"`
-	// Visible is how many of them are in the configuration of each proxy: all, or those
-	// that its Sidecar resource lets in.
+	// Visible is how many endpoints each proxy's configuration contains: all, or those that its
+	// Sidecar resource selects.
 	Visible int `json:"visible"`
 }
 
-// terms is how many terms a law has.
+// terms is the number of terms in the formula.
 const terms = 4
 
-// row is what the coefficients of a law are multiplied with.
+// row returns the values that the coefficients are multiplied by.
 func (l Load) row(exponent float64) [terms]float64 {
 	n := float64(l.Connections)
 	return [terms]float64{1, float64(l.Endpoints), n, n * math.Pow(float64(l.Visible), exponent)}
 }
 
-// Proportional is the exponent of a law that grows with the visible endpoints as they do.
+// Proportional is the exponent for memory that grows linearly with the visible endpoints.
 const Proportional = 1
 
-// Exponents are those that a law may have.
+// Exponents returns the exponents that Fit tries.
 func Exponents() []float64 { return []float64{Proportional, 0.75, 0.5} }
 
-// Places of the terms.
+// Indexes of the terms in Regression.Coefficients.
 const (
 	Base = iota
 	PerEndpoint
@@ -42,7 +42,7 @@ const (
 	PerPair
 )
 
-// TermNames are what the terms are called, in their order.
+// TermNames returns the display names of the terms, in index order.
 func TermNames() [terms]string {
 	return [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and visible endpoint (to the exponent)"}
 }
@@ -53,26 +53,26 @@ type Observation struct {
 	Bytes float64
 }
 
-// Law is a fitted law. Its errors are relative: the greater a value, the greater they are.
+// Regression is a memory formula fitted to measurements. Its errors are relative to the value.
 type Law struct {
 	// Exponent of the visible endpoints in the last term.
 	Exponent float64
 	// Coefficients of the terms, in bytes.
 	Coefficients [terms]float64
-	// Scatter is the relative standard deviation of a measurement from the law.
+	// Scatter is the relative standard deviation of the measurements around the fit.
 	Scatter float64
-	// Freedom is how many measurements there were beyond those that the coefficients take.
+	// DegreesOfFreedom is the number of measurements minus the number of fitted parameters.
 	Freedom int
 	// spread is the inverse of the normal equations' matrix: times the square of
 	// Scatter, the covariance of the coefficients.
 	spread [terms][terms]float64
 }
 
-// ErrTooFew is returned for measurements that do not decide over a law.
+// ErrTooFewMeasurements is returned if the measurements do not determine all coefficients.
 var ErrTooFew = errors.New("the measurements do not tell the terms of the law apart")
 
-// Fit fits a law of the exponent with the least scatter, which takes a measurement as a
-// term does.
+// Fit returns the regression whose exponent gives the smallest scatter. Choosing the exponent costs
+// one degree of freedom.
 func Fit(all []Observation) (Law, error) {
 	var best Law
 	for _, exponent := range Exponents() {
@@ -87,7 +87,7 @@ func Fit(all []Observation) (Law, error) {
 	return best, nil
 }
 
-// FitProportional fits a law that grows with the visible endpoints as they do.
+// FitProportional fits a regression that is linear in the visible endpoints.
 func FitProportional(all []Observation) (Law, error) { return fit(all, Proportional, len(all)-terms) }
 
 // fit fits a law by least squares of the relative errors: each equation is divided by
@@ -128,10 +128,10 @@ func fit(all []Observation, exponent float64, freedom int) (Law, error) {
 	return l, nil
 }
 
-// Interval is a value with the bounds that it lies between at some level.
+// Interval is an estimate with its lower and upper bounds.
 type Interval struct{ Value, Low, High float64 }
 
-// Contains says whether a value lies inside, bounds included.
+// Contains reports whether v lies within the bounds, inclusive.
 func (i Interval) Contains(v float64) bool { return i.Low <= v && v <= i.High }
 
 // Term is a coefficient in bytes, with its confidence interval at a level such as 0.95.
@@ -141,7 +141,7 @@ func (l Law) Term(term int, level float64) Interval {
 	return Interval{v, v - off, v + off}
 }
 
-// At is the law's value, in bytes.
+// At returns the fitted bytes for a load.
 func (l Law) At(load Load) float64 {
 	row, sum := load.row(l.Exponent), 0.0
 	for i, c := range l.Coefficients {
@@ -150,8 +150,8 @@ func (l Law) At(load Load) float64 {
 	return sum
 }
 
-// Predict is what one more measurement will be, in the part level of all cases, in bytes:
-// the law's own uncertainty and a measurement's scatter together. It is never below 0.
+// Predict returns the prediction interval, in bytes, for one more measurement at a level such as
+// 0.95. It combines the fit's uncertainty with the measurement scatter. Low is never negative.
 func (l Law) Predict(load Load, level float64) Interval {
 	row, v := load.row(l.Exponent), l.At(load)
 	variance := v * v
@@ -182,7 +182,7 @@ func inverse(m [terms][terms]float64) (_ [terms][terms]float64, ok bool) {
 			m[i][j] *= scale[i] * scale[j]
 		}
 	}
-	for k := range terms { // without a choice of pivots: the matrix is positive definite
+	for k := range terms { // no pivoting is needed: the matrix is positive definite
 		if m[k][k] < singular {
 			return out, false
 		}

@@ -8,31 +8,30 @@ import (
 	"slices"
 )
 
-// Quantity is a question about a replica's memory.
+// Quantity selects which measure of a replica's memory to predict.
 type Quantity string
 
 const (
-	// Live is what its heap holds once garbage is collected.
+	// Live is the heap size after garbage collection.
 	Live Quantity = "live heap"
-	// Ramp is the most that was resident by when the proxies had connected one by one.
+	// Ramp is the peak resident memory after the proxies connected one by one.
 	Ramp Quantity = "slow ramp"
-	// Push is the most that was resident by when each of them was then sent all of its
-	// configuration at once.
+	// Push is the peak resident memory after a subsequent full push to all proxies.
 	Push Quantity = "full push"
-	// Burst is the most that was resident of a replica to which all connected at once.
+	// Burst is the peak resident memory after all proxies connected at once.
 	Burst Quantity = "burst"
 )
 
-// Quantities are all of them.
+// Quantities returns all quantities.
 func Quantities() []Quantity { return []Quantity{Live, Ramp, Push, Burst} }
 
-// Measurement is what one run measured of istiods that served a load. Bytes are as the
-// kernel and Go's runtime say.
+// Measurement holds one run's measurements of istiod under a load. Memory is in bytes, as reported
+// by the kernel and the Go runtime.
 type Measurement struct {
 	// Run is the recording's directory below results/baselines.
 	Run string `json:"run"`
 	Load
-	// Idle is the most that was resident of a replica without a connection.
+	// Idle is the peak resident memory of a replica without connections.
 	Idle float64 `json:"idle"`
 	// LiveIdle, LiveRamp and LiveBurst are live heaps: without a connection, after the
 	// slow ramp, and after the burst.
@@ -50,9 +49,8 @@ type Measurement struct {
 	Sent float64 `json:"sent"`
 }
 
-// of are the observations of a quantity in a measurement. The live heap has a law from
-// the first connection on; a peak has one where there is something that it is a peak of:
-// what is under way of a push is no less for few connections.
+// of returns the measurement's observations of a quantity. Only the live heap includes the idle
+// replica. Peaks do not, because even a push to few connections has a fixed cost.
 func (m Measurement) of(q Quantity) []Observation {
 	switch q {
 	case Live:
@@ -71,8 +69,8 @@ func (m Measurement) of(q Quantity) []Observation {
 //go:embed measured.json
 var measured []byte
 
-// Measurements are those that the laws are fitted to. A test holds them against the
-// recordings that they are taken from.
+// Measurements returns the committed data that the regressions are fitted to. A test compares it
+// with the original recordings.
 func Measurements() ([]Measurement, error) {
 	var out []Measurement
 	if err := json.Unmarshal(measured, &out); err != nil {
@@ -84,7 +82,7 @@ func Measurements() ([]Measurement, error) {
 // ErrUnknownQuantity is a programming error.
 var ErrUnknownQuantity = errors.New("unknown quantity of memory")
 
-// ObservationsOf are those of a quantity in measurements, none if it is unknown.
+// ObservationsOf returns all observations of a quantity, or none if it is unknown.
 func ObservationsOf(q Quantity, all []Measurement) []Observation {
 	var out []Observation
 	for _, m := range all {
@@ -93,7 +91,7 @@ func ObservationsOf(q Quantity, all []Measurement) []Observation {
 	return out
 }
 
-// FitOf fits the law of a quantity to measurements.
+// FitQuantity fits the regression for one quantity.
 func FitOf(q Quantity, all []Measurement) (Law, error) {
 	if !slices.Contains(Quantities(), q) {
 		return Law{}, fmt.Errorf("%w %q", ErrUnknownQuantity, q)
@@ -105,5 +103,5 @@ func FitOf(q Quantity, all []Measurement) (Law, error) {
 	return l, nil
 }
 
-// Source says of what the measurements are.
+// Source describes the setup in which the measurements were taken.
 const Source = "istiod 1.31 (of August 2026) on one core of a machine of two, without CA, webhooks and gateways; services of 10 endpoints each"

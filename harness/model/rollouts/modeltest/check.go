@@ -19,7 +19,7 @@ type state struct {
 
 type runFunc = func(*state) error
 
-// compile turns a line into a check, so that a typing error is found without running.
+// compile turns a line into a check, so that a typo is found at parse time.
 func compile(kind string, words []string) (runFunc, error) {
 	switch kind {
 	case "count":
@@ -39,7 +39,7 @@ func compile(kind string, words []string) (runFunc, error) {
 	return compileTrace(words)
 }
 
-// compileTrace checks the passes of a rollback, or those since the last move of a script.
+// compileTrace checks the reconciles of a rollback, or those since a script's last move.
 func compileTrace(words []string) (runFunc, error) {
 	rest := words[1:]
 	text := strings.Trim(strings.Join(rest, " "), `"`)
@@ -225,7 +225,7 @@ func compileFinal(words []string) (runFunc, error) {
 	}, nil
 }
 
-// field is a value of a row by the name that a corpus uses; other names are versions.
+// field returns the row value that a corpus key names. Any other key is a version name.
 func field(r rollouts.Row, key string) string {
 	switch key {
 	case "weight":

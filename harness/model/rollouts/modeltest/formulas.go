@@ -55,8 +55,8 @@ func counts(s *state, weight int, wants map[string]int) error {
 	return nil
 }
 
-// compileBasic reads "weight 20 canary 2/1 stable 10/10 gives 2 8": the sizes of the
-// basic canary that follow from a weight and from what is wanted and available now.
+// compileBasic parses "weight 20 canary 2/1 stable 10/10 gives 2 8": a weight, the current
+// desired/available pods, and the expected sizes of a basic canary.
 func compileBasic(words []string) (runFunc, error) {
 	if len(words) != 9 || words[0] != "weight" || words[2] != "canary" || words[4] != "stable" || words[6] != "gives" {
 		return nil, fmt.Errorf("weight N canary WANTED/AVAILABLE stable WANTED/AVAILABLE gives CANARY STABLE")

@@ -10,8 +10,8 @@ import (
 // settleLimit is far above what any case needs.
 const settleLimit = 200
 
-// compileMove reads a move of a script; known is false for a line that checks.
-// After a move the controller settles, and the lines that follow see only its passes.
+// compileMove parses a move; known is false if the line is a check. After a move the controller
+// settles, and later checks see only those reconciles.
 func compileMove(words []string) (run runFunc, known bool, err error) {
 	arg := strings.Join(words[1:], " ")
 	switch words[0] {
@@ -59,7 +59,7 @@ var commands = map[string]rollouts.Act{
 	"skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll, "analysis-passed": rollouts.ActPass,
 }
 
-// bringUp deploys a version and lets come all that it waits for.
+// bringUp deploys a version and drives the update until it is promoted.
 func bringUp(m *rollouts.Machine, version string) error {
 	p := rollouts.Player{Machine: m}
 	p.Make(rollouts.Deploy(version))

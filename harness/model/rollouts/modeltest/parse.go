@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// A Case is one "at" block, for every group of versions in force where it stands.
+// Case is one "at" block. It runs for each version group declared before it.
 type Case struct {
 	File   string
 	Line   int
@@ -33,7 +33,7 @@ func (c Case) Name() string {
 	return fmt.Sprintf("%s:%d_%s", filepath.Base(c.File), c.Line, c.Kind)
 }
 
-// Check returns what does not hold under the rules, each error with file and line.
+// Check runs the case under rules and returns its failures, each with file and line.
 func (c Case) Check(rules rollouts.Rules) []error {
 	s := &state{c: c, rules: rules}
 	if c.Kind == "rollback" {
@@ -157,7 +157,7 @@ func parseGroups(words []string) ([]rollouts.Group, error) {
 	return groups, nil
 }
 
-// limits keep a typing error from becoming a long run.
+// These limits keep a typo from causing a long run.
 const (
 	maxNumber = 100000
 	maxSteps  = 100
@@ -350,7 +350,7 @@ func parseOptions(words []string) (rollouts.RollbackOptions, error) {
 	return o, nil
 }
 
-// parseSets reads "v1:0 v2:10 x1:20:experiment": versions and their births.
+// parseSets parses "v1:0 v2:10 x1:20:experiment": versions and their creation times.
 func parseSets(words []string) ([]rollouts.ReplicaSet, error) {
 	var sets []rollouts.ReplicaSet
 	for _, word := range words {

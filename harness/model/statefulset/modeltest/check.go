@@ -45,7 +45,7 @@ func (s *state) changed() {
 
 type runFunc = func(*state) error
 
-// compile turns a line into a check, so that a typing error is found without running.
+// compile turns a line into a check, so that a typo is found at parse time.
 func compile(kind string, words []string) (runFunc, error) {
 	rest := words[1:]
 	switch kind {
@@ -121,7 +121,7 @@ func pods(start int, all map[int]statefulset.Pod) []string {
 	return out
 }
 
-// compileMove reads a move of a script; known is false for a line that checks.
+// compileMove parses a move; known is false if the line is a check.
 func compileMove(word string, rest []string) (run runFunc, known bool, err error) {
 	if word == "template" && len(rest) == 1 {
 		return move(statefulset.ToTemplate(rest[0])), true, nil
@@ -152,8 +152,8 @@ func move(m statefulset.Move) runFunc {
 	}
 }
 
-// compilePass reads what one pass does: "does delete 4, create 3 at v2", "does nothing",
-// "waits ordinal 2 to be available".
+// compileReconcile parses the expected result of one reconcile: "does delete 4, create 3 at v2",
+// "does nothing" or "waits ordinal 2 to be available".
 func compilePass(word string, rest []string) (runFunc, error) {
 	if word != "does" && word != "waits" || len(rest) == 0 {
 		return nil, fmt.Errorf("expected: does ACTIONS, or waits TEXT")

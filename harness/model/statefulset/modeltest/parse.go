@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
-// A Case is one "at" block, for every group of versions in force where it stands.
+// Case is one "at" block. It runs for each version group declared before it.
 type Case struct {
 	File   string
 	Line   int
@@ -34,7 +34,7 @@ func (c Case) Name() string {
 	return fmt.Sprintf("%s:%d_%s", filepath.Base(c.File), c.Line, c.Kind)
 }
 
-// Check returns what does not hold under the rules, each error with file and line.
+// Check runs the case under rules and returns its failures, each with file and line.
 func (c Case) Check(rules statefulset.Rules) []error {
 	s := newState(c, rules)
 	var errs []error
@@ -142,7 +142,7 @@ func parseGroups(words []string) ([]statefulset.Group, error) {
 	return groups, nil
 }
 
-// maxNumber keeps a typing error from becoming a long run.
+// maxNumber keeps a typo from causing a long run.
 const maxNumber = 2000
 
 func number(s string) (int, error) {
