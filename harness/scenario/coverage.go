@@ -60,8 +60,8 @@ func (s VersionSet) Notes() []string {
 	return out
 }
 
-// unreadNote returns "" if the version's source was compared with the component's models, or if
-// the component has no model.
+// uncomparedNote returns a note if the version's source was not compared with the component's
+// model. It returns "" otherwise, or if the component has no model.
 func unreadNote(component, version string) string {
 	name, nearest, read := component, "the nearest modelled release", true
 	switch component {

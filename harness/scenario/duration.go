@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Duration is a time.Duration that reads and writes as text with a unit: "1s".
+// Duration is a time.Duration that is encoded as a string with a unit, such as "1s".
 type Duration time.Duration
 
-// Std converts to the standard type.
+// Std converts d to a time.Duration.
 func (d Duration) Std() time.Duration { return time.Duration(d) }
 
-// String prints the text form.
+// String formats d as time.Duration does.
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// MarshalJSON writes the text form.
+// MarshalJSON encodes d as a string such as "1s".
 func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()) }
 
-// UnmarshalJSON reads "1s", "500ms"; a bare number has no unit and is refused.
+// UnmarshalJSON parses a string such as "1s" or "500ms". It rejects a number, which has no unit.
 func (d *Duration) UnmarshalJSON(text []byte) error {
 	var s string
 	if err := json.Unmarshal(text, &s); err != nil {
@@ -27,7 +27,7 @@ func (d *Duration) UnmarshalJSON(text []byte) error {
 	return d.parse(s)
 }
 
-// UnmarshalText reads the text form.
+// UnmarshalText parses a string such as "1s" or "500ms".
 func (d *Duration) UnmarshalText(text []byte) error { return d.parse(string(text)) }
 
 func (d *Duration) parse(s string) error {

@@ -22,8 +22,8 @@ type Param struct {
 	Doc     string
 }
 
-// Describe lists the parameters of a defaults struct, in the order of its fields.
-// Those that are tagged derived are left out: nobody sets them, a Loader fills them.
+// DescribeParams lists the parameters of a defaults struct in field order. It omits fields tagged
+// "derived", which a Loader fills in and users cannot set.
 func Describe(defaults any) []Param {
 	var out []Param
 	value := reflect.Indirect(reflect.ValueOf(defaults))
@@ -42,7 +42,7 @@ func Describe(defaults any) []Param {
 	return out
 }
 
-// Names lists the parameter names of a defaults struct.
+// ParamNames lists the parameter names of a defaults struct.
 func Names(defaults any) []string {
 	var out []string
 	for _, p := range Describe(defaults) {
@@ -51,8 +51,8 @@ func Names(defaults any) []string {
 	return out
 }
 
-// Changed lists the parameters that are not at their defaults as NAME=VALUE, in
-// the form that a drill or --set takes, in the order of the struct's fields.
+// ChangedParams returns NAME=VALUE for each parameter that differs from its default, in field order
+// and in the syntax of drill files and --set.
 func Changed(defaults, params any) []string {
 	from := Describe(defaults)
 	var out []string
@@ -64,7 +64,8 @@ func Changed(defaults, params any) []string {
 	return out
 }
 
-// bare takes the quotes off a text that reads as one word without them.
+// unquoteWord removes the quotes from a JSON string that is a single word. It returns other values
+// unchanged.
 func bare(value string) string {
 	var text string
 	if json.Unmarshal([]byte(value), &text) != nil || text == "" || strings.ContainsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '"' || r == '\\' }) {
@@ -73,7 +74,7 @@ func bare(value string) string {
 	return text
 }
 
-// With is a copy of parameters in which one has another value, written as JSON.
+// WithParam returns a copy of params in which the named parameter is set to the JSON value.
 func With(params any, name string, value []byte) (any, error) {
 	old := reflect.Indirect(reflect.ValueOf(params))
 	for _, f := range fields(old.Type()) {
@@ -92,11 +93,12 @@ func With(params any, name string, value []byte) (any, error) {
 	return nil, Refuse(name, "there is no such parameter")
 }
 
-// CheckBounds holds every field against its min, max and enum tags.
+// CheckBounds validates every field of params against its min, max and enum tags.
 func CheckBounds(params any) error { return checkFields(params, true) }
 
-// CheckRecorded is CheckBounds but for durations and rates, of which recordings have others.
-// They have been played already, and what is too short to tell anything is for the claims to say.
+// CheckRecordedBounds is like CheckBounds but skips durations and rates, which may be out of bounds
+// in existing recordings. If a recorded duration is too short to prove anything, the claims report
+// that.
 func CheckRecorded(params any) error { return checkFields(params, false) }
 
 func checkFields(params any, all bool) error {
@@ -112,7 +114,7 @@ func checkFields(params any, all bool) error {
 	return nil
 }
 
-// FieldError is a parameter with a value that cannot be used.
+// FieldError reports an invalid parameter value.
 type FieldError struct {
 	Field string
 	Msg   string
@@ -120,7 +122,7 @@ type FieldError struct {
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Msg }
 
-// Refuse makes a FieldError.
+// NewFieldError returns a FieldError for field with a formatted message.
 func Refuse(field, format string, args ...any) error {
 	return &FieldError{Field: field, Msg: fmt.Sprintf(format, args...)}
 }
@@ -163,7 +165,7 @@ func fieldName(f reflect.StructField) string {
 
 func isDuration(t reflect.Type) bool { return t == reflect.TypeFor[Duration]() }
 
-// limit reads the tag min or max, that of a duration in nanoseconds.
+// limit parses a field's min or max tag. It returns durations in nanoseconds.
 func limit(f reflect.StructField, key string) (int64, bool) {
 	if isDuration(f.Type) {
 		d, err := time.ParseDuration(f.Tag.Get(key))
@@ -187,8 +189,8 @@ func bounds(f reflect.StructField) string {
 	return ""
 }
 
-// Named is implemented by types of parameters that are written in a form of
-// their own, such as "number or %".
+// ParamTypeNamer is implemented by parameter types with their own syntax. ParamType returns the
+// type name shown to users, such as "number or %".
 type Named interface{ ParamType() string }
 
 func typeName(t reflect.Type) string {

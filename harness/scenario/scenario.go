@@ -1,5 +1,6 @@
-// Package scenario says what a scenario is: parameters, a prediction and a
-// script. Scenarios themselves live in the repository's scenarios folder.
+// Package scenario defines the Scenario interface, which consists of parameters, a prediction and a
+// script, and provides helpers for parameters. The implementations are in the top-level scenarios
+// directory.
 package scenario
 
 import (
@@ -13,20 +14,19 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Component names used over the whole project.
+// Names of the components that Reckon can run.
 const (
 	Kubernetes = component.Kubernetes
-	// ControllerManager is a component of its own only where its version
-	// differs from that of Kubernetes; see ControllerManagerVersion.
+	// ControllerManager is listed as a separate component only if its version differs from the
+	// Kubernetes version; see ControllerManagerVersion.
 	ControllerManager = component.ControllerManager
 	ArgoRollouts      = "argo-rollouts"
-	// Istiod takes part where pods can be reached and a scenario routes requests, and
-	// where a scenario needs cluster.ScriptedMesh.
+	// Istiod runs if a scenario routes requests to real pods, or needs cluster.ScriptedMesh.
 	Istiod = "istiod"
 )
 
-// ControllerManagerVersion is the version of the controller manager among the
-// versions of a run: its own, or else that of Kubernetes.
+// ControllerManagerVersion returns the kube-controller-manager version in versions, or the
+// Kubernetes version if none is set.
 func ControllerManagerVersion(versions map[string]string) string {
 	if v, ok := versions[ControllerManager]; ok {
 		return v
@@ -34,8 +34,8 @@ func ControllerManagerVersion(versions map[string]string) string {
 	return versions[Kubernetes]
 }
 
-// Versioned lists the components whose versions a drill can choose for a
-// scenario on such a cluster: those that take part and those of the cluster.
+// VersionedComponents lists the components whose version a drill can choose for s: the scenario's
+// components and the cluster's own, except those that s upgrades.
 func Versioned(s Scenario, on cluster.Capabilities) []string {
 	out := slices.Clone(s.Components(on))
 	for _, name := range []string{Kubernetes, ControllerManager} {
@@ -52,51 +52,52 @@ func Versioned(s Scenario, on cluster.Capabilities) []string {
 	return out
 }
 
-// Scenario knows one situation: how to bring it about and what must follow.
+// A Scenario is one test of a controller: a script that makes changes in a cluster, and a
+// prediction of how the controller responds.
 type Scenario interface {
 	Name() string
-	// Summary is one line.
+	// Summary returns a one-line description.
 	Summary() string
-	// Needs are what a cluster must offer for the scenario to mean anything with
-	// these parameters.
+	// Needs returns the cluster capabilities that the scenario requires with these parameters.
 	Needs(params any) cluster.Capabilities
-	// Components are the components that take part beside the cluster itself, on
-	// a cluster that offers so much.
+	// Components returns the components to install on a cluster with these capabilities, in
+	// addition to Kubernetes itself.
 	Components(on cluster.Capabilities) []string
-	// Defaults returns a pointer to a fresh parameter struct with its defaults.
-	// Field tags: json (name), doc, min, max or enum for the bounds, and unset for the
-	// number that stands for a field that nobody sets.
+	// Defaults returns a pointer to a new parameter struct with default values. Its field tags are
+	// json (the name), doc, min, max and enum (the bounds), and unset (the number that means "not
+	// set").
 	Defaults() any
-	// Check refuses parameters that the components would refuse, or that leave
-	// the scenario without meaning, before anything starts. Versions are by component.
+	// Check rejects parameters that the components would reject or that make the scenario
+	// meaningless. It runs before anything starts. The versions map is keyed by component.
 	Check(params any, versions map[string]string) error
-	// Predict computes the answer key. It is pure and takes milliseconds.
+	// Predict computes the prediction. It has no side effects and takes milliseconds.
 	Predict(in Input) (judge.Prediction, error)
-	// Script brings the situation about. An error means that the run is invalid;
-	// what the components do wrong is for the judge, not for the script.
+	// Script runs the scenario against a cluster. An error makes the run invalid. Misbehaviour of a
+	// component is not a script error: the judge reports it.
 	Script(ctx context.Context, params any, st *driver.Stage) error
-	// Expected is how long the script takes when all goes as predicted.
+	// ExpectedDuration returns how long the script takes if everything goes as predicted.
 	Expected(params any) time.Duration
 }
 
-// Input is what a prediction depends on, all of it in the recording's header.
+// Input holds everything that a prediction depends on. All of it is stored in the recording's
+// header.
 type Input struct {
 	Params   any
 	Versions map[string]string
-	// On is what the cluster of the run offers.
+	// Capabilities are those of the cluster that the scenario runs on.
 	On cluster.Capabilities
-	// Guards are the drill's limits by guard id; a scenario knows the ids it offers.
+	// Guards maps guard ids to the limits that the drill sets. Each scenario defines its own ids.
 	Guards map[string]float64
 }
 
-// Quick is implemented by scenarios that can be asked by the thousand: Answer is Check and,
-// of Predict, claims and guards.
+// QuickPredictor is implemented by scenarios that are evaluated thousands of times. PredictQuickly
+// does the work of Check and Predict, but computes only claims and guards.
 type Quick interface {
 	Answer(in Input) (judge.Prediction, error)
 }
 
-// Ask checks the parameters and predicts, as quickly as the scenario can. Of what it
-// returns claims and guards count.
+// Evaluate validates the parameters and returns a prediction, using QuickPredictor if s implements
+// it. Callers may rely only on the prediction's claims and guards.
 func Ask(s Scenario, in Input) (judge.Prediction, error) {
 	if err := CheckBounds(in.Params); err != nil {
 		return judge.Prediction{}, err
@@ -110,50 +111,50 @@ func Ask(s Scenario, in Input) (judge.Prediction, error) {
 	return s.Predict(in)
 }
 
-// GuardNames is implemented by scenarios that offer guards.
+// GuardProvider is implemented by scenarios that have guards.
 type GuardNames interface {
-	// Guards lists the guard ids with a sentence each.
+	// Guards maps each guard id to a one-sentence description.
 	Guards() map[string]string
 }
 
-// Sized is implemented by scenarios whose parameters can ask for more pods than
-// real nodes take.
+// PodCounter is implemented by scenarios whose parameters can require more pods than fit on real
+// nodes.
 type Sized interface {
-	// MostPods is how many pods the script has at most at a time.
+	// MaxPods returns the maximum number of pods that exist at once during the script.
 	MostPods(params any) int
 }
 
-// Exclusive is implemented by scenarios of which some runs need a cluster of
-// their own, because they disturb it or load it so that others would notice.
+// Exclusive is implemented by scenarios in which some runs need a dedicated cluster, because they
+// would disturb or slow down other runs.
 type Exclusive interface {
 	Exclusive(params any) bool
 }
 
-// Upgrader is implemented by scenarios that put other versions of a component in
-// the place of the first one while their script plays. Their parameters say which.
+// Upgrader is implemented by scenarios whose script replaces a component with other versions. The
+// parameters specify those versions.
 type Upgrader interface {
-	// Releases are the versions by component in the order in which the script comes to
-	// them, each once: versions, or directories as in a drill's matrix. An empty first
-	// one is the cell's own. Nil: with these parameters nothing is replaced.
+	// Releases maps each component to its distinct versions, in the order in which the script
+	// installs them. A version may be a directory, as in a drill's matrix. An empty first version
+	// means the cell's own. Releases returns nil if these parameters replace nothing.
 	Releases(params any) map[string][]string
 }
 
-// Elector is implemented by an Upgrader whose releases may run beside each other: they
-// then agree on who works by leader election.
+// LeaderElector is implemented by an Upgrader whose releases may run at the same time and therefore
+// need leader election.
 type Elector interface {
 	Elects(params any) bool
 }
 
 // Loader is implemented by scenarios with parameters that name files.
 type Loader interface {
-	// Load reads the files into the parameters, when a run is planned. From then on the
-	// parameters say all that a prediction depends on. Dir is the directory of the file
-	// that a parameter stands in, "" for one that stands in none.
+	// Load reads the files into params when a run is planned, so that the prediction depends on
+	// params alone. The dir function returns the directory of the file that set a parameter, or ""
+	// if no file did.
 	Load(params any, dir func(param string) string) error
 }
 
-// Clusterwide is implemented by scenarios whose script makes namespaces of its own:
-// every namespace is recorded.
+// Clusterwide is implemented by scenarios whose script creates its own namespaces. All namespaces
+// are then recorded.
 type Clusterwide interface {
 	Clusterwide() bool
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// SplitVersion takes apart "directory@base"; a plain version has no directory.
+// SplitVersion splits "directory@base" into its parts. For a plain version, dir is empty.
 func SplitVersion(v string) (dir, version string) {
 	if !strings.HasPrefix(v, ".") && !strings.Contains(v, "/") {
 		return "", v
@@ -15,8 +15,8 @@ func SplitVersion(v string) (dir, version string) {
 	return dir, version
 }
 
-// ModelVersion is the version that a model is asked for: a release, and of a
-// directory the release that it is said to be based on.
+// ModelVersion returns the release to use for predictions: v itself, or the base release of a
+// "directory@base" build.
 func ModelVersion(v string) string {
 	dir, version := SplitVersion(v)
 	if version == "" {
@@ -25,7 +25,7 @@ func ModelVersion(v string) string {
 	return version
 }
 
-// CheckRelease refuses what is no version of Argo Rollouts as a parameter of an Upgrader.
+// CheckRelease returns a FieldError unless version is a semantic version or "directory@version".
 func CheckRelease(field, version string) error {
 	if semver.IsValid(ModelVersion(version)) {
 		return nil
@@ -33,8 +33,8 @@ func CheckRelease(field, version string) error {
 	return Refuse(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
 }
 
-// Succession are the Releases of an Upgrader by which one version of Argo Rollouts
-// takes the place of another, or is started anew.
+// RolloutsUpgradePath returns the value of Upgrader.Releases for an Argo Rollouts upgrade, or for a
+// restart if from equals to.
 func Succession(from, to string) map[string][]string {
 	releases := []string{from}
 	if to != from {

@@ -11,28 +11,29 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// What a program does when it is told to end.
+// Ways in which the test application handles SIGTERM.
 const (
-	// Drain: it accepts nothing any more, ends what is under way, and exits.
+	// OnTermDrain stops accepting requests, finishes those in flight, and exits.
 	Drain = "drain"
-	// Exit: it exits at once.
+	// OnTermExit exits immediately.
 	Exit = "exit"
-	// Linger: it goes on as before for a while, and drains then.
+	// OnTermLinger keeps serving for a while and then drains.
 	Linger = "linger"
 )
 
-// App is how the program in the workload's pods behaves where pods are real.
+// AppConfig configures the test application that runs in real (not simulated) workload pods.
 type App struct {
-	// ReadyAfter is how long it runs before it is ready. With ReadySlots the pods
-	// become ready one after the other: a pod whose address is the k-th of
-	// ReadySlots consecutive ones waits (k+1) x ReadyEvery more.
+	// ReadyAfter is how long the application runs before it is ready. ReadySlots staggers
+	// readiness: the pod with the k-th of ReadySlots consecutive IP addresses waits an extra (k+1)
+	// x ReadyEvery.
 	ReadyAfter, ReadyEvery time.Duration
 	ReadySlots             int
-	// Concurrency is how many requests it serves at once; more are refused. 0: any.
+	// Concurrency is the maximum number of requests served at once; further ones are rejected. Zero
+	// means no limit.
 	Concurrency int
-	// Work is how long a request takes.
+	// Work is the time spent on each request.
 	Work time.Duration
-	// OnTerm is Drain (also when empty), Exit or Linger, for LingerTime.
+	// OnTerm is OnTermDrain (the default), OnTermExit, or OnTermLinger, which lasts for LingerTime.
 	OnTerm     string
 	LingerTime time.Duration
 	// PreStop is how long the kubelet sleeps before it sends SIGTERM.
@@ -41,18 +42,19 @@ type App struct {
 	HashLabel string
 }
 
-// Ports of the program: gRPC and HTTP, which also has the probes.
+// Ports of the test application. The HTTP port also serves the probes.
 const (
 	GRPCPort = 8080
 	HTTPPort = 8081
 )
 
-// drainTime is what a program gets to drain, whole seconds.
+// drainTime is the part of the grace period that is reserved for draining. It must be whole
+// seconds.
 const drainTime = 5 * time.Second
 
-// Furnish makes a template that was written for simulated pods one of real
-// pods, where pods are real: with the program that answers requests, its
-// probes, and without a readiness that only a script could give.
+// ConfigureRealPods adapts a pod template written for simulated pods to a cluster with kubelets. It
+// adds the test application and its probe, and removes the readiness gate that scripts control. On
+// other clusters it does nothing.
 func (s *Stage) Furnish(t *corev1.PodTemplateSpec, app App) {
 	if !s.On.Has(cluster.Kubelet) {
 		return
@@ -66,10 +68,10 @@ func (s *Stage) Furnish(t *corev1.PodTemplateSpec, app App) {
 	c := &t.Spec.Containers[0]
 	c.Image, c.ImagePullPolicy, c.Args, c.Env = s.Image, corev1.PullNever, []string{"serve"}, app.env()
 	c.Ports = []corev1.ContainerPort{{Name: "grpc", ContainerPort: GRPCPort}, {Name: "http", ContainerPort: HTTPPort}}
-	// Without a share of its own a pod gets what all others leave, and serves for
-	// seconds what takes it milliseconds while others start.
+	// Without a CPU request a pod gets only leftover CPU, and requests that normally take
+	// milliseconds take seconds while other pods start.
 	c.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}
-	// A probe a second; a busy machine makes shorter time limits fail for no fault of the pod.
+	// Probe every second. Shorter timeouts fail on a busy machine even if the pod is healthy.
 	c.ReadinessProbe = &corev1.Probe{
 		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/readyz", Port: intstr.FromInt32(HTTPPort)}},
 		PeriodSeconds: 1, TimeoutSeconds: 5, FailureThreshold: 3,
@@ -79,7 +81,7 @@ func (s *Stage) Furnish(t *corev1.PodTemplateSpec, app App) {
 	}
 }
 
-// env is the program's configuration.
+// env returns the environment variables that configure the application.
 func (a App) env() []corev1.EnvVar {
 	onTerm := a.OnTerm
 	if onTerm == "" {
@@ -100,15 +102,15 @@ func (a App) env() []corev1.EnvVar {
 	return out
 }
 
-// FromField is a variable with what a field of its own pod says.
+// EnvFromField returns an environment variable that is set from a pod field by the downward API.
 func FromField(name, path string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
 }
 
-// PodPatience is how much longer waiting may take where kubelets start and end pods.
+// RealPodExtraTimeout is added to timeouts on clusters where kubelets start and stop the pods.
 const PodPatience = 2 * time.Minute
 
-// Patience is a limit of waiting, longer where pods are real.
+// AdjustTimeout returns limit, extended by RealPodExtraTimeout if the cluster runs real pods.
 func (s *Stage) Patience(limit time.Duration) time.Duration {
 	if s.On.Has(cluster.Kubelet) {
 		return limit + PodPatience
@@ -116,8 +118,8 @@ func (s *Stage) Patience(limit time.Duration) time.Duration {
 	return limit
 }
 
-// Startup lets each pod of the version become ready d after it runs. Where pods
-// are real their program does that by itself: see App.
+// SetStartupTime makes each simulated pod of the version ready d after it starts running. Real pods
+// delay their own readiness; see AppConfig.
 func (s *Stage) Startup(version string, d time.Duration) {
 	if s.Readiness != nil {
 		s.Readiness.After(version, d)

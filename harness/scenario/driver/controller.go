@@ -2,20 +2,20 @@ package driver
 
 import "context"
 
-// Controller is the controller under test in the hands of a script that puts other
-// releases of it in its place. It runs when the script begins. Where several run at a
-// time, as a scenario.Elector has them, they are told apart by the order of their start.
+// Controller lets a script stop, start and upgrade the controller under test. One instance is
+// running when the script begins. If several run at once (see scenario.LeaderElector), they are
+// ordered by start time.
 type Controller interface {
-	// Stop asks the first of those that run, if any does, to end, and returns when it is gone.
+	// Stop gracefully stops the oldest running instance, if any, and waits until it has exited.
 	Stop(ctx context.Context) error
-	// Kill ends it without asking, in the middle of whatever it does.
+	// Kill terminates that instance immediately, without a graceful shutdown.
 	Kill(ctx context.Context) error
-	// Install puts in place what a release needs before it starts: its CRDs.
+	// Install applies the CRDs that a release needs before it starts.
 	Install(ctx context.Context, version string) error
-	// Start starts a release, beside any that runs, and returns once it is healthy. One
-	// that ends before, or does not get healthy, is an ErrNotReached with the end of its log.
+	// Start starts a release next to any running instance and waits until it is healthy. If it
+	// exits or stays unhealthy, Start returns ErrNotReached with the tail of its log.
 	Start(ctx context.Context, version string) error
-	// Ended says that no controller runs, or how one ended by itself, as an ErrNotReached;
-	// nil while all run that were started and not stopped.
+	// CheckRunning returns ErrNotReached if no instance is running or one has exited unexpectedly.
+	// It returns nil while every instance that was started and not stopped is running.
 	Ended() error
 }

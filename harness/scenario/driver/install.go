@@ -11,15 +11,14 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 )
 
-// cutLimit bounds the wait for the API server to end the watches of a changed CRD's
-// objects. It waits a second for requests under way, and as long as there are any
-// (apiextensions-apiserver pkg/apiserver/customresource_handler.go:565, v0.37.2). A cut
-// that comes later still leaves what it could hide inconclusive.
+// watchRestartTimeout limits the wait for the API server to close the watches on a changed CRD's
+// objects. The server waits one second for in-flight requests, and longer while any remain
+// (apiextensions-apiserver pkg/apiserver/customresource_handler.go:565, v0.37.2). If a watch closes
+// later, the claims that the gap could affect are inconclusive.
 const cutLimit = 30 * time.Second
 
-// Install puts in place what a release of the controller needs before it starts, and waits
-// until the watches of the CRDs that this changed are served anew: the cuts then lie
-// before the next step.
+// Install applies the CRDs of a controller release and waits until the watches on the changed CRDs
+// have been re-established, so that the interruption does not fall into the next step.
 func (s *Stage) Install(ctx context.Context, version string) error {
 	before, err := s.generations(ctx)
 	if err != nil {
@@ -53,8 +52,8 @@ func (s *Stage) Install(ctx context.Context, version string) error {
 	return ctx.Err()
 }
 
-// generations are those of the specs of all CRDs, by name, which is that of their
-// resource as well.
+// crdGenerations returns metadata.generation of every CRD, keyed by CRD name, which is also the
+// resource name.
 func (s *Stage) generations(ctx context.Context) (map[string]int64, error) {
 	list := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinitionList"}}
 	if err := s.Client.List(ctx, &list); err != nil {

@@ -2,10 +2,9 @@ package driver
 
 import "context"
 
-// Kubernetes is the cluster's control plane in the hands of a script that puts other
-// releases in the place of its parts.
+// Kubernetes lets a script replace the cluster's control plane components with other releases.
 type Kubernetes interface {
-	// Replace ends a part at once, as a crash does, and starts another release of it at the
-	// same address. It returns once that is ready.
+	// Replace kills a control plane component, starts the given release of it at the same address,
+	// and waits until it is ready.
 	Replace(ctx context.Context, part, version string) error
 }

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 )
 
-// InformerPods watches the pods of one namespace with a client-go informer.
+// PodInformer watches the pods of one namespace with a client-go informer.
 type InformerPods struct {
 	Client    clientset.Interface
 	Namespace string

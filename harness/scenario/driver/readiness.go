@@ -19,27 +19,27 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// PodWatcher delivers pods as they change: the latest state of each pod of the
-// namespace, again after every change, until the context ends.
+// PodWatcher provides the current pods of a namespace and notifies of changes until the context
+// ends.
 type PodWatcher interface {
-	// Pods returns the pods that exist now and a channel that is signalled
-	// (never blocked on) after any of them changed.
+	// Pods returns a function that lists the current pods, and a channel that is signalled, without
+	// blocking, after any pod changes.
 	Pods(ctx context.Context) (list func() []*corev1.Pod, changed <-chan struct{}, err error)
 }
 
-// policy says how many pods of a version may be ready.
+// policy specifies which pods of a version may be ready.
 type policy struct {
 	open   bool
 	frozen bool
 	limit  int
-	every  time.Duration // ramp: one more pod each, 0 for none
-	next   time.Time     // when the ramp may ready its next pod
-	after  time.Duration // start-up: each pod so long after it runs, 0 for none
+	every  time.Duration // interval of a ramp; 0 if there is no ramp
+	next   time.Time     // when the ramp marks its next pod ready
+	after  time.Duration // delay from running to ready; 0 for none
 }
 
-// Readiness decides which pods are ready: exactly k of n, one more every d, or
-// each pod d after it runs.
-// It never readies a pod that is being deleted.
+// ReadinessController sets the readiness gate of simulated pods. For each version it can keep
+// exactly k pods ready, add one ready pod per interval, or mark each pod ready after a startup
+// delay. It never marks a terminating pod ready.
 type Readiness struct {
 	client client.Client
 	clock  clock.Clock
@@ -47,49 +47,50 @@ type Readiness struct {
 	mu       sync.Mutex
 	policies map[string]policy
 	poke     chan struct{}
-	// marked is what we wrote last: only we write the gate, and a watch that
-	// lags must not make us ready a pod more than was asked for. Owned by Run.
+	// marked holds the last value written to each pod's gate. It is used instead of the watched
+	// state, which may lag and cause too many pods to be marked ready. Only Run accesses it.
 	marked map[types.UID]bool
-	// running is when each pod was first seen to run. Owned by Run.
+	// running holds the time at which each pod was first observed running. Only Run accesses it.
 	running map[types.UID]time.Time
-	// refused are names of pods that are not to become ready, at any version ("")
-	// or at one.
+	// blocked holds the pods that must stay unready, at one version or at any ("").
 	refused map[refusal]bool
 }
 
-// NewReadiness makes a Readiness that holds every pod unready until told otherwise.
+// NewReadinessController returns a controller that keeps every pod unready until a policy is set
+// for its version.
 func NewReadiness(c client.Client, clk clock.Clock) *Readiness {
 	return &Readiness{client: c, clock: clk, policies: map[string]policy{}, poke: make(chan struct{}, 1), marked: map[types.UID]bool{},
 		running: map[types.UID]time.Time{}, refused: map[refusal]bool{}}
 }
 
-// Open readies every pod of the version as soon as it exists.
+// ReadyImmediately marks every pod of the version ready as soon as it is running.
 func (r *Readiness) Open(version string) { r.set(version, policy{open: true}) }
 
-// Hold keeps exactly k pods of the version ready, as far as so many exist.
+// KeepReady keeps exactly k pods of the version ready, or all of them if there are fewer.
 func (r *Readiness) Hold(version string, k int) { r.set(version, policy{limit: k}) }
 
-// Freeze readies no further pod of the version: those that are ready stay so, and
-// others take the place of none that goes.
+// Freeze stops marking pods of the version ready. Ready pods stay ready, but their replacements do
+// not become ready.
 func (r *Readiness) Freeze(version string) { r.set(version, policy{frozen: true}) }
 
-// Ramp readies one more existing pod of the version every d, the first after d.
-// A tick that finds no unready pod readies none and makes up for nothing.
+// Ramp marks one more pod of the version ready at each interval, starting one interval from now. A
+// tick that finds no unready pod is not made up later.
 func (r *Readiness) Ramp(version string, every time.Duration) {
 	r.set(version, policy{every: every, next: r.clock.Now().Add(every)})
 }
 
-// After readies each pod of the version d after it runs, as an application with
-// that start-up time.
+// ReadyAfter marks each pod of the version ready d after it starts running, which simulates an
+// application's startup time.
 func (r *Readiness) After(version string, d time.Duration) {
 	r.set(version, policy{open: d <= 0, after: d})
 }
 
-// Refuse keeps the pod of that name from becoming ready, or lets it again. A pod
-// that is ready already becomes unready.
+// SetUnready forces the named pod to be unready, even if it is ready now. Passing false lifts the
+// restriction.
 func (r *Readiness) Refuse(name string, refuse bool) { r.RefuseAt(name, "", refuse) }
 
-// RefuseAt is Refuse for pods of one version: those of a StatefulSet keep their name.
+// SetUnreadyAtVersion is like SetUnready but applies to one version only, because StatefulSet pods
+// keep their name across versions.
 func (r *Readiness) RefuseAt(name, version string, refuse bool) {
 	r.mu.Lock()
 	r.refused[refusal{name, version}] = refuse
@@ -117,12 +118,12 @@ func (r *Readiness) wake() {
 	}
 }
 
-// Run applies the policies until the context ends. A server that cannot be
-// reached is asked again; the error is that of the first write that was refused.
+// Run enforces the policies until ctx ends. It retries while the API server is unavailable, and
+// returns an error if the server rejects a write.
 func (r *Readiness) Run(ctx context.Context, pods PodWatcher) error {
 	list, changed, err := pods.Pods(ctx)
 	if ctx.Err() != nil {
-		return nil // the script ended first, and its error is the one to tell
+		return nil // the script ended first and reports its own error
 	}
 	if err != nil {
 		return fmt.Errorf("watching pods for their readiness: %w", err)
@@ -148,11 +149,11 @@ func (r *Readiness) Run(ctx context.Context, pods PodWatcher) error {
 	}
 }
 
-// retryInterval is the pause before the server is asked again.
+// retryInterval is the delay before a failed write is retried.
 const retryInterval = 100 * time.Millisecond
 
-// passing: the server could not be reached, or not answer. It may be on its way
-// back, and whether it is gone for good is for others to tell.
+// isTransient reports whether err means that the API server is unreachable or overloaded. The
+// server may be restarting; a permanent failure is detected elsewhere.
 func passing(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
@@ -161,8 +162,8 @@ func passing(err error) bool {
 	return status.Status().Code >= http.StatusInternalServerError || status.Status().Code == http.StatusTooManyRequests
 }
 
-// apply brings the pods in line with the policies once, and returns a channel
-// that fires when the next pod of a ramp or of a start-up is due.
+// apply reconciles the pods with the policies once. The returned channel fires when the next pod is
+// due to become ready.
 func (r *Readiness) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.Time, error) {
 	now := r.clock.Now()
 	r.note(pods, now)
@@ -196,7 +197,7 @@ func (r *Readiness) apply(ctx context.Context, pods []*corev1.Pod) (<-chan time.
 	return r.clock.After(soonest.Sub(r.clock.Now())), nil
 }
 
-// note remembers since when each pod runs.
+// trackRunning records when each pod was first observed running.
 func (r *Readiness) note(pods []*corev1.Pod, now time.Time) {
 	for _, pod := range pods {
 		if _, ok := r.running[pod.UID]; !ok && pod.Status.Phase == corev1.PodRunning {
@@ -211,15 +212,15 @@ func (r *Readiness) allowed(pods []*corev1.Pod) []*corev1.Pod {
 	return slices.DeleteFunc(pods, r.refuses)
 }
 
-// forbidden are pods that are ready and must not be.
+// blockedButReady returns the pods that are marked ready but must be unready.
 func (r *Readiness) forbidden(pods []*corev1.Pod) []*corev1.Pod {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.DeleteFunc(pods, func(pod *corev1.Pod) bool { return !r.refuses(pod) || !r.marked[pod.UID] })
 }
 
-// changes picks the pods to ready (oldest name first) and to unready, and says
-// when the next pod's start-up ends.
+// changes returns the pods to mark ready (in name order), the pods to mark unready, and the time at
+// which the next startup delay ends.
 func (r *Readiness) changes(p policy, pods []*corev1.Pod, now time.Time) (up, down []*corev1.Pod, next time.Time) {
 	var ready, waiting []*corev1.Pod
 	for _, pod := range pods {
@@ -247,7 +248,8 @@ func (r *Readiness) changes(p policy, pods []*corev1.Pod, now time.Time) (up, do
 	return nil, ready[p.limit:], next
 }
 
-// started are the pods whose start-up is over, and when that of the next one is.
+// started returns the pods whose startup delay has elapsed, and the time at which the next one
+// elapses.
 func (r *Readiness) started(waiting []*corev1.Pod, after time.Duration, now time.Time) (up []*corev1.Pod, next time.Time) {
 	for _, pod := range waiting {
 		switch at := r.running[pod.UID].Add(after); {
@@ -260,7 +262,7 @@ func (r *Readiness) started(waiting []*corev1.Pod, after time.Duration, now time
 	return up, next
 }
 
-// advance moves a ramp's next tick past now, unless the policy was replaced meanwhile.
+// advance moves a ramp's next tick past now, unless the policy has been replaced in the meantime.
 func (r *Readiness) advance(version string, p policy, now time.Time) policy {
 	for !now.Before(p.next) {
 		p.next = p.next.Add(p.every)
@@ -283,7 +285,7 @@ func (r *Readiness) snapshot() map[string]policy {
 	return out
 }
 
-// mark sets the gate condition. A pod that went away meanwhile is no error.
+// mark sets the pod's readiness gate condition. It ignores a pod that no longer exists.
 func (r *Readiness) mark(ctx context.Context, pod *corev1.Pod, ready bool) error {
 	status := corev1.ConditionFalse
 	if ready {

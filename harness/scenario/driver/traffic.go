@@ -5,29 +5,28 @@ import (
 	"time"
 )
 
-// Names of the clients of the traffic, in recordings too.
+// Names of the traffic clients. They also appear in recordings.
 const (
-	// GRPC is a proxyless client, which istiod tells the routes.
+	// GRPCClient is a proxyless gRPC client that receives its routes from istiod.
 	GRPC = "grpc"
-	// HTTP is a client that makes a connection to a Service for each request.
+	// HTTPClient opens a new connection to a Service for each request.
 	HTTP = "http"
 )
 
-// Load is a stream of requests to the workload at a constant rate, whatever
-// becomes of them, none of them repeated.
+// TrafficConfig describes requests that are sent to the workload at a constant rate, regardless of
+// the responses and without retries.
 type Load struct {
 	Client string
-	// Service and Port are where the requests go, in the run's namespace.
+	// Service and Port identify the target, in the run's namespace.
 	Service string
 	Port    int
-	// Rate is requests a second.
+	// Rate is the number of requests per second.
 	Rate int
-	// Limit is how long an answer may take.
+	// Timeout is the maximum time to wait for a response.
 	Limit time.Duration
 }
 
-// Traffic sends requests to the workload from a pod, and records what became of
-// each.
+// Traffic sends requests to the workload from a pod and records the outcome of each.
 type Traffic interface {
 	// Start returns once requests are being sent.
 	Start(ctx context.Context, load Load) error

@@ -1,6 +1,5 @@
-// Package explore looks at everything that can follow on a start, breadth first: what it
-// finds takes the fewest moves that it can take, and what it does not find takes more than it
-// looked at. What states and moves are, its caller knows.
+// Package explore searches a state space breadth first, so every discovery comes with a shortest
+// sequence of moves. The caller defines the states, the moves and what counts as a discovery.
 package explore
 
 import (
@@ -11,54 +10,57 @@ import (
 	"sync"
 )
 
-// A Space is what can be looked at: S are states, M moves, and F what can be found.
+// A Space defines a state space with states of type S, moves of type M and discoveries of type F.
 type Space[S, M any, F comparable] struct {
-	// Form appends what a state is known by. States of the same form go on alike, and one of
-	// them is looked at.
+	// AppendKey appends the bytes that identify a state. States with equal keys must behave alike,
+	// because only one of them is expanded.
 	Form func(to []byte, state S) []byte
-	// Next are the steps that can follow on a state. It is called by several at a time, and
-	// need not tell what is known: that was found by as many moves or fewer.
+	// Next returns the transitions out of a state. It is called concurrently. It may omit
+	// discoveries for which known is true, since a path that is no longer has already found them.
 	Next func(state S, known func(F) bool) []Step[S, M, F]
-	// Room bounds memory: after a move that leads to more new states, the search ends. 0 is no bound.
+	// MaxFrontier limits memory use: the search ends after a level with more new states than this.
+	// Zero means no limit.
 	Room int
 }
 
-// A Step is a move, the state that it leads to, and what is found on the way.
+// A Transition holds a move, the resulting state, and what was discovered during the move.
 type Step[S, M any, F comparable] struct {
 	Move  M
 	To    S
 	Found []F
 }
 
-// A Find is what was found first by these moves. No fewer lead to it.
+// A Discovery holds something that the search found and a shortest sequence of moves that leads to
+// it.
 type Find[M any, F comparable] struct {
 	What  F
 	Moves []M
 }
 
-// A Result is what is known when a search ends.
+// Result is the outcome of a search.
 type Result[M any, F comparable] struct {
-	// Found has each F once, those of the fewest moves first.
+	// Found lists each discovery once, ordered by the number of moves.
 	Found []Find[M, F]
-	// States is how many there are within these moves, the start among them.
+	// States is the number of distinct states visited, including the start state.
 	States int
-	// Moves is how many moves were looked at in every order; Whole says that more lead to
-	// no other states.
+	// Moves is the depth that was searched completely. Exhausted is true if a deeper search would
+	// reach no new state.
 	Moves int
 	Whole bool
 }
 
-// form is 128 bits of a hash: that two of a billion states share them has a chance of less
-// than one in 10^20.
+// stateHash is a 128-bit hash of a state's key. The chance of a collision among a billion states is
+// below one in 10^20.
 type form [16]byte
 
-// place is how a state was reached.
+// parentLink records the previous state and the move by which a state was reached.
 type place[M any] struct {
 	from int32
 	move M
 }
 
-// batch bounds the steps that wait to be sorted, which hold states that nobody needs.
+// batchSize is the number of states expanded at once. It limits the memory held by transitions that
+// have not been deduplicated yet.
 const batch = 128
 
 type searcher[S, M any, F comparable] struct {
@@ -69,14 +71,14 @@ type searcher[S, M any, F comparable] struct {
 	result Result[M, F]
 }
 
-// node is a state that is to be looked at.
+// node is a state that has yet to be expanded.
 type node[S any] struct {
 	state S
 	at    int32
 }
 
-// Search looks at all that up to most moves lead to, or until the context or the room ends: then Moves
-// says how far it came.
+// Search visits all states within maxMoves moves of start. It stops early if ctx ends or
+// MaxFrontier is exceeded; Result.Moves reports the depth reached.
 func (s Space[S, M, F]) Search(ctx context.Context, start S, most int) Result[M, F] {
 	x := &searcher[S, M, F]{Space: s, seen: map[form]struct{}{}, found: map[F]bool{}}
 	x.add(sum(s.Form(nil, start)), place[M]{from: -1})
@@ -99,7 +101,7 @@ func sum(text []byte) form {
 	return form(all[:16])
 }
 
-// add notes a state, and whether it is new.
+// add marks a state as visited and reports whether it is new.
 func (x *searcher[S, M, F]) add(of form, at place[M]) bool {
 	if _, known := x.seen[of]; known {
 		return false
@@ -109,14 +111,15 @@ func (x *searcher[S, M, F]) add(of form, at place[M]) bool {
 	return true
 }
 
-// formed is a step with the form of its state.
+// hashedTransition is a transition with the hash of its target state.
 type formed[S, M any, F comparable] struct {
 	Step[S, M, F]
 	form form
 }
 
-// level looks at the states that one more move leads to, false if it was interrupted. They
-// are many times those before, and so they are kept only if somebody goes on from them.
+// expandLevel visits the states that are one move away from level; done is false if ctx ended
+// first. Each level is many times larger than the last, so the new states are returned only if keep
+// is set.
 func (x *searcher[S, M, F]) level(ctx context.Context, level []node[S], keep bool) (next []node[S], done bool) {
 	for part := range slices.Chunk(level, batch) {
 		steps := x.steps(ctx, part)
@@ -142,10 +145,10 @@ func (x *searcher[S, M, F]) level(ctx context.Context, level []node[S], keep boo
 	return next, true
 }
 
-// steps are those of each state, made by as many as there are processors.
+// transitions computes the transitions out of each state, using all processors.
 func (x *searcher[S, M, F]) steps(ctx context.Context, part []node[S]) [][]formed[S, M, F] {
 	out := make([][]formed[S, M, F], len(part))
-	known := func(what F) bool { return x.found[what] } // nobody writes it meanwhile
+	known := func(what F) bool { return x.found[what] } // x.found is not written while the workers run
 	work := make(chan int)
 	var all sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
@@ -178,7 +181,7 @@ func (x *searcher[S, M, F]) find(what F, at place[M]) {
 	x.result.Found = append(x.result.Found, Find[M, F]{what, x.path(at)})
 }
 
-// path are the moves that lead somewhere.
+// path returns the moves that lead from the start state to at.
 func (x *searcher[S, M, F]) path(at place[M]) []M {
 	var out []M
 	for ; at.from >= 0; at = x.places[at.from] {

@@ -13,27 +13,30 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Key makes claims about one Deployment from the model of one version.
+// ClaimBuilder builds claims about one Deployment from the model of one Kubernetes version.
 type Key struct {
 	Deployment Deployment
-	// Versions are the templates that the drill applies, in order.
+	// Versions lists the pod template versions that the drill applies, in order.
 	Versions []string
 	Rules    deployment.Rules
-	// Ending is how long a real pod may take to terminate beside its linger.
+	// TerminationTime is how long a real pod may take to terminate, in addition to the linger
+	// parameter.
 	Ending time.Duration
-	// NoPods: no pod ever exists, so there is none to make claims about.
+	// NoPods is true if the run never has a pod, so that claims about pods are omitted.
 	NoPods bool
 	on     cluster.Capabilities
 }
 
-// NewKey takes the model of the cell's controller manager.
+// NewClaimBuilder returns a builder that uses the model for the run's kube-controller-manager
+// version.
 func NewKey(d Deployment, in scenario.Input, versions ...string) Key {
 	version := scenario.ControllerManagerVersion(in.Versions)
 	rules, _ := deployment.RulesFor(version)
 	return Key{Deployment: d, Versions: versions, Rules: rules, on: in.On}
 }
 
-// Prediction is an answer key without claims: the model, its series and a chart.
+// BasePrediction returns a prediction with the model name, series definitions and chart, but no
+// claims.
 func (k Key) Prediction() judge.Prediction {
 	out := judge.Prediction{
 		Model:       "deployment " + string(k.Rules.Group),
@@ -44,7 +47,7 @@ func (k Key) Prediction() judge.Prediction {
 	return out
 }
 
-// Basis are the sources of rules at the tag of the version.
+// SourceRefs returns the Kubernetes source locations of the rules in the modelled version.
 func (k Key) Basis(rules ...deployment.Rule) []string {
 	var out []string
 	for _, r := range rules {
@@ -55,7 +58,7 @@ func (k Key) Basis(rules ...deployment.Rule) []string {
 	return out
 }
 
-// bound makes a claim that the extreme of a series lies from low to high.
+// bound claims that the minimum or maximum of a series lies between low and high.
 func (k Key) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window, rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: k.Basis(rules...),
@@ -63,16 +66,16 @@ func (k Key) bound(id, sentence, of string, extreme judge.Extreme, low, high flo
 	}
 }
 
-// Ceiling: all ReplicaSets together never want more than the upper fence.
+// MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k Key) Ceiling(most int, window series.Window) judge.Claim {
 	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", most),
 		Total, judge.Greatest, float64(k.Deployment.Replicas), float64(most), window, deployment.RuleFenceposts, deployment.RuleNewSize)
 }
 
-// Floor: the ReplicaSets' status never shows fewer available pods than the lower
-// fence, and neither do the pods themselves.
+// MinAvailableClaims claims that the number of available pods never falls below lower, according to
+// both the ReplicaSets' status and the pods themselves.
 func (k Key) Floor(least int, window series.Window) []judge.Claim {
-	if least == 0 { // a claim that nothing could break
+	if least == 0 { // such a claim could never fail
 		return nil
 	}
 	return []judge.Claim{
@@ -83,10 +86,9 @@ func (k Key) Floor(least int, window series.Window) []judge.Claim {
 	}
 }
 
-// Existing: terminating pods count in no fence, so more pods may exist than the
-// upper one allows. The greatest number is reported; what bounds it is that
-// every pod was once wanted, old of them before. Only Recreate waits for them,
-// until they have ended: a real pod is there for a while after that.
+// ExistingPodsClaim bounds the number of pods, including terminating ones. These do not count
+// against maxSurge, so a rolling update can reach upper + old pods. Only Recreate waits for
+// terminating pods, and only until their containers have exited; a real pod exists a little longer.
 func (k Key) Existing(most, old int, window series.Window) judge.Claim {
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.Kubelet) {
 		return k.bound("existing", "no more pods than replicas run at any time, terminating ones included",
@@ -100,8 +102,8 @@ func (k Key) Existing(most, old int, window series.Window) judge.Claim {
 		Existing, judge.Greatest, float64(k.Deployment.Replicas), float64(most+old), window, deployment.RuleNewSize)
 }
 
-// DoneEarly: the rollout is complete while old pods still terminate, for as long
-// as they take: `kubectl rollout status` has returned by then.
+// EarlyCompletionClaim bounds how long old pods keep terminating after the rollout is complete and
+// `kubectl rollout status` has returned.
 func (k Key) DoneEarly(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
@@ -114,7 +116,8 @@ func (k Key) DoneEarly(window series.Window) judge.Claim {
 	}
 }
 
-// Sequences are the sizes that each ReplicaSet takes, where only one order is possible.
+// SizeSequenceClaims claims the exact sequence of sizes of each ReplicaSet. Use it only if a single
+// order is possible.
 func (k Key) Sequences(orders map[string][]int, window series.Window) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -131,12 +134,13 @@ func (k Key) Sequences(orders map[string][]int, window series.Window) []judge.Cl
 	return out
 }
 
-// Final is the value of a series at the end of a window.
+// FinalValueClaim claims the value of a series at the end of a window.
 func (k Key) Final(id, sentence, of string, want series.Value, window series.Window, rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: k.Basis(rules...), Check: judge.Final{Of: of, Want: want, Window: window}}
 }
 
-// Ended: one version has all pods, the others none, and the Deployment says so.
+// FinalStateClaims claims that all pods end up at one version and that the Deployment reports a
+// complete rollout.
 func (k Key) Ended(version string, replicas, revision int, window series.Window) []judge.Claim {
 	out := []judge.Claim{
 		k.Final("final-revision", "the Deployment's revision at the end", Revision, series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
@@ -153,7 +157,7 @@ func (k Key) Ended(version string, replicas, revision int, window series.Window)
 	return append(out, k.endedPods(version, replicas, window)...)
 }
 
-// endedPods: what the ReplicaSets say of pods is true of the pods.
+// finalPodClaims claims that the pods themselves match the final status of the ReplicaSets.
 func (k Key) endedPods(version string, replicas int, window series.Window) []judge.Claim {
 	if k.NoPods {
 		return []judge.Claim{{
@@ -168,8 +172,8 @@ func (k Key) endedPods(version string, replicas int, window series.Window) []jud
 	}
 }
 
-// Numbered are the revisions of each version's ReplicaSet, in order, and that
-// there is one of each. Where old ones are cleaned up is for the scenario revisions.
+// RevisionClaims claims that each version has one ReplicaSet, and which revision numbers it takes.
+// The scenario "revisions" covers the cleanup of old ReplicaSets.
 func (k Key) Numbered(window series.Window, revisions map[string][]int) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -184,7 +188,8 @@ func (k Key) Numbered(window series.Window, revisions map[string][]int) []judge.
 	return out
 }
 
-// Still: nothing moves for a while after the end, and the controller lives.
+// SteadyStateClaim claims that the Deployment stays unchanged for d after the script, while the
+// controller is alive.
 func (k Key) Still(d time.Duration) judge.Claim {
 	of := []string{Total, Progressing, Revision}
 	for _, v := range k.Versions {
@@ -196,7 +201,8 @@ func (k Key) Still(d time.Duration) judge.Claim {
 	return QuietClaim(of, d)
 }
 
-// QuietClaim is that of any workload, about some of its series.
+// QuietClaim claims that the given series of a workload stay unchanged for d after the script,
+// while its controller is alive.
 func QuietClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
 		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
@@ -227,7 +233,8 @@ func (k Key) chart() judge.Chart {
 	return c
 }
 
-// FenceTable is what the fences are at some sizes, for those who choose them.
+// PodBoundsTable shows the effect of maxSurge and maxUnavailable at several replica counts, to help
+// users choose them.
 func (k Key) FenceTable(sizes ...int) judge.Table {
 	t := judge.Table{
 		Title: fmt.Sprintf("fences of maxSurge %s and maxUnavailable %s; pods that terminate count in none (ask with linger)", k.Deployment.MaxSurge, k.Deployment.MaxUnavailable),
@@ -248,7 +255,7 @@ func (k Key) FenceTable(sizes ...int) judge.Table {
 	return t
 }
 
-// TraceTable is the model's canonical run, one row for each event.
+// TraceTable shows the model's canonical run, with one row per event.
 func (k Key) TraceTable(trace deployment.Trace) judge.Table {
 	t := judge.Table{Title: "one run of the model, the pods becoming available one by one", Head: []string{"event"}}
 	for _, v := range k.Versions {
@@ -262,7 +269,7 @@ func (k Key) TraceTable(trace deployment.Trace) judge.Table {
 	return t
 }
 
-// elide leaves the middle of a long table out: it goes on as it began.
+// elide removes the middle rows of a long table, which repeat the pattern of the first ones.
 func elide(rows [][]string) [][]string {
 	const head, tail = 40, 10
 	left := len(rows) - head - tail
@@ -297,20 +304,18 @@ func (k Key) traceRow(row deployment.Row) []string {
 	return append(out, fmt.Sprint(row.Available), fmt.Sprint(row.Total))
 }
 
-// Reaction is how long the control loops may take from a cause to its effect in
-// the recording: watches, queues and writes of the Deployment and ReplicaSet
-// controllers, scheduler and kwok, on a machine that does other things too. The
-// pages of the scenarios show what the recordings had.
+// MaxReactionTime is the time allowed between a cause and its recorded effect. It covers the
+// watches, queues and writes of the Deployment and ReplicaSet controllers, the scheduler and kwok
+// on a busy machine. The scenario pages list the measured times.
 const Reaction = 5 * time.Second
 
-// PodStart is how long a kubelet may take from a pod's binding to its readiness
-// beyond the program's own start-up: a sandbox, a container, and a probe each
-// second. The pods of the drill shutdown took 0.2 to 1.9 s, from their events
-// Scheduled to their conditions Ready (results/baselines/shutdown/*); a busy
-// machine may take many times as long.
+// MaxPodStartTime is the time allowed from a pod's binding to its readiness, excluding the
+// application's own startup. It covers the sandbox, the container and a probe period of one second.
+// In the drill "shutdown", pods took 0.2 to 1.9 s from the Scheduled event to the Ready condition
+// (results/baselines/shutdown/*); a busy machine can take many times longer.
 const PodStart = 15 * time.Second
 
-// OldGoesLast: no pod of v1 goes before one of v2 is available.
+// OldPodRemovedLastClaim claims that no v1 pod is deleted before a v2 pod is available.
 func (k Key) OldGoesLast(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "old-goes-last", Sentence: "the old pod is given up only after the new one is available",
@@ -322,12 +327,12 @@ func (k Key) OldGoesLast(window series.Window) judge.Claim {
 	}
 }
 
-// NoneReady: there is an instant without a ready pod.
+// NoReadyPodClaim claims that there is a moment without a ready pod.
 func (k Key) NoneReady(window series.Window) judge.Claim {
 	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Least, 0, 0, window, deployment.RuleFenceposts, deployment.RuleOld)
 }
 
-// Outage: from the instant at which no pod is ready until one is again.
+// OutageDurationClaim claims that the period without a ready pod lasts between low and high.
 func (k Key) Outage(low, high time.Duration, window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
@@ -340,14 +345,14 @@ func (k Key) Outage(low, high time.Duration, window series.Window) judge.Claim {
 	}
 }
 
-// Never: a count stays 0 inside the window.
+// AlwaysZeroClaim claims that a series stays at 0 throughout the window.
 func (k Key) Never(id, sentence, of string, window series.Window, rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: k.Basis(rules...), Check: judge.Always{
 		Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(0)}, Window: window,
 	}}
 }
 
-// Took: the time from one count's first pod to another's.
+// DelayClaim bounds the time from the series from reaching 1 to the series to reaching 1.
 func (k Key) Took(id, sentence, from, to string, low, high time.Duration, window series.Window, rules ...deployment.Rule) judge.Claim {
 	one := func(of string) judge.Cond {
 		return judge.Cond{Series: of, Op: judge.GreaterEqual, Value: series.Number(1)}

@@ -8,22 +8,22 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Guards of updates with more than one old ReplicaSet. There the fences are no
-// promise: a pass that has not yet seen its own last write scales against a
-// ReplicaSet that is no longer so, and passes them. The claim "moves" knows
-// that; whether it was safe is for the guards.
+// Ids of the guards for updates with more than one old ReplicaSet. In such updates maxSurge and
+// maxUnavailable are not guaranteed: a reconcile that has not yet seen its own last write scales
+// from a stale ReplicaSet and can exceed them. The claim "moves" allows for that, and these guards
+// decide whether it was safe.
 const (
 	CeilingGuard = "ceiling"
 	ShortGuard   = "short"
 )
 
-// Gap is the guard, and its series, on instants without a ready pod.
+// OutageGuard names the guard, and its series, that detects moments without a ready pod.
 const Gap = "gap"
 
-// GapSentence says what Gap limits.
+// OutageDescription describes OutageGuard to users.
 const GapSentence = "1 while no pod is ready; by default never"
 
-// GapDefinition is the series that Gap limits.
+// OutageDefinition defines the series that OutageGuard limits.
 func GapDefinition() series.Definition {
 	return series.Definition{Name: Gap, Doc: "1 while no pod is ready", Derive: &series.Derived{
 		Inputs: []string{Ready}, Value: func(in []float64) float64 {
@@ -35,7 +35,7 @@ func GapDefinition() series.Definition {
 	}}
 }
 
-// GuardNames says what each guard limits.
+// GuardDescriptions maps the ids of the rolling update guards to their descriptions.
 func GuardNames() map[string]string {
 	return map[string]string{
 		CeilingGuard: "pods that all ReplicaSets want together; by default replicas + surge",
@@ -43,15 +43,15 @@ func GuardNames() map[string]string {
 	}
 }
 
-// ShortDefinition is the series that ShortGuard limits.
+// ShortfallDefinition defines the series that ShortfallGuard limits.
 func ShortDefinition(least int) series.Definition {
 	return series.Definition{Name: Short, Unit: "pods", Doc: "available pods that are missing below the lower fence", Derive: &series.Derived{
 		Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(least)-in[0]) },
 	}}
 }
 
-// GuardsOf are the fences as limits, as far as the drill sets any: where the
-// fences are claims already, they are asked for as guards only if somebody does.
+// RequestedGuards is like Guards but returns only the guards for which the drill sets a limit. Use
+// it when claims already cover the same bounds.
 func (k Key) GuardsOf(limits map[string]float64, most int, window series.Window) []judge.Guard {
 	return slices.DeleteFunc(k.Guards(limits, most, window), func(g judge.Guard) bool {
 		_, asked := limits[g.ID]
@@ -59,7 +59,8 @@ func (k Key) GuardsOf(limits map[string]float64, most int, window series.Window)
 	})
 }
 
-// Guards are the fences as limits. The prediction needs ShortDefinition.
+// Guards returns guards for the maxSurge and maxUnavailable bounds. The prediction must include
+// ShortfallDefinition.
 func (k Key) Guards(limits map[string]float64, most int, window series.Window) []judge.Guard {
 	names := GuardNames()
 	return []judge.Guard{

@@ -22,28 +22,29 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// OwnDeployment is what parameters embed that are about a Deployment.
+// DeploymentSource is embedded in parameters that can be read from a user's Deployment manifest.
 type OwnDeployment struct {
 	File   string  `json:"deployment,omitempty" doc:"manifest of a Deployment of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets, with the budget and the autoscaler beside it"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
-// OwnStatefulSet is what parameters embed that are about a StatefulSet.
+// StatefulSetSource is embedded in parameters that can be read from a user's StatefulSet manifest.
 type OwnStatefulSet struct {
 	File   string  `json:"statefulset,omitempty" doc:"manifest of a StatefulSet of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
-// Origin is where values were read.
+// Origin identifies the manifest that parameter values were read from.
 type Origin struct {
-	// Of is such as "shop/web of web.yaml:1".
+	// Description names the object and its file, such as "shop/web of web.yaml:1".
 	Of string `json:"of"`
-	// Fields are the places in the manifest of the parameters that it has set.
+	// Fields maps each parameter that the manifest set to the field it came from.
 	Fields map[string]string `json:"fields"`
 	Notes  []string          `json:"notes,omitempty"`
 }
 
-// Remarks are those of a prediction that is about a manifest's values.
+// PredictionNotes returns notes that name the manifest behind a prediction. It returns nil if o is
+// nil.
 func (o *Origin) Remarks() []string {
 	if o == nil {
 		return nil
@@ -51,7 +52,7 @@ func (o *Origin) Remarks() []string {
 	return append([]string{"values are those of " + o.Of}, o.Notes...)
 }
 
-// An owner is parameters that a manifest can say.
+// manifestParams is implemented by parameters that can be read from a manifest.
 type owner interface {
 	own() (kind, file string, origin **Origin)
 }
@@ -59,8 +60,9 @@ type owner interface {
 func (o *OwnDeployment) own() (string, string, **Origin)  { return "Deployment", o.File, &o.Origin }
 func (o *OwnStatefulSet) own() (string, string, **Origin) { return "StatefulSet", o.File, &o.Origin }
 
-// Load reads the manifest that the parameters name, if they do, and lets it set those that
-// are not given. Given also says in what directory a parameter's file is.
+// LoadManifest reads the manifest that params names, if any, and fills in the parameters that the
+// user did not set. The given function reports whether the user set a parameter, and the directory
+// of the file that set it.
 func Load(params any, given func(param string) (dir string, ok bool)) error {
 	o, ok := params.(owner)
 	if !ok {
@@ -94,8 +96,8 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	return nil
 }
 
-// Blame says of a parameter that cannot be used, and that a manifest has set, where it
-// stands there.
+// LocateFieldError adds the manifest's location to a FieldError about a parameter that came from
+// the manifest. It returns other errors unchanged.
 func Blame(params any, err error) error {
 	o, ok := params.(owner)
 	bad, isField := errors.AsType[*scenario.FieldError](err)
@@ -109,20 +111,22 @@ func Blame(params any, err error) error {
 	return scenario.Refuse(strings.ToLower(kind), "%s: %s: %s", (*origin).Of, (*origin).Fields[bad.Field], bad.Msg)
 }
 
-// A Manifest is a StatefulSet, a Deployment or what a Rollout has of one, with what stands beside it.
+// A Manifest holds the values read from a StatefulSet, Deployment or Rollout and from its
+// PodDisruptionBudgets and autoscaler.
 type Manifest struct {
 	Origin
-	// Values are those of the parameters that it says.
+	// Values maps parameter names to the values found in the manifest.
 	Values map[string]any
 	Pod    corev1.PodSpec
 
 	object  manifest.Object
 	objects []manifest.Object
-	// from are other objects by the parameters that they say.
+	// from maps parameters to the related object that set them, such as a PDB.
 	from map[string]manifest.Object
 }
 
-// Read reads an object with the template of its pods, and of others the budgets and the autoscaler that are about it.
+// ReadWorkload reads parameter values from the workload o, its pod template, and the
+// PodDisruptionBudgets and autoscaler in others that apply to it.
 func Read(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
 	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Place())
 	m := &Manifest{Origin: Origin{Of: of, Fields: map[string]string{}}, object: o, objects: others, Values: map[string]any{}, from: map[string]manifest.Object{}}
@@ -136,7 +140,7 @@ func Read(o manifest.Object, template map[string]any, others []manifest.Object) 
 	return m, nil
 }
 
-// From is the object that says a parameter.
+// SourceOf returns the object that sets param.
 func (m *Manifest) From(param string) manifest.Object {
 	if o, other := m.from[param]; other {
 		return o
@@ -144,13 +148,14 @@ func (m *Manifest) From(param string) manifest.Object {
 	return m.object
 }
 
-// Text is a parameter's value as the manifest has it.
+// FormatValue returns a parameter's value as it is written in the manifest.
 func (m *Manifest) Text(param string) string {
-	raw, _ := json.Marshal(m.Values[param]) // was read from JSON
+	raw, _ := json.Marshal(m.Values[param]) // cannot fail: the value was decoded from JSON
 	return strings.Trim(string(raw), `"`)
 }
 
-// find reads the file and chooses the object: the only one of its kind, or that of a name.
+// findWorkload reads FILE or FILE#NAME and selects the named object, or the only one of the given
+// kind.
 func find(kind, named, dir string) (*Manifest, error) {
 	path, name, _ := strings.Cut(named, "#")
 	if dir != "" && path != manifest.Stdin && !filepath.IsAbs(path) {
@@ -187,13 +192,14 @@ func find(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A misspelt field may be why an autoscaler or a PDB does not seem to belong to the workload.
+	// A misspelled field may be the reason why an autoscaler or a PDB does not match the workload.
 	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o manifest.Object) bool { return !manifest.IsCompanion(o) })
 	m.Notes = slices.Concat(m.Notes, manifest.FieldNotes(m.object), manifest.FieldNotes(companions...), notes)
 	return m, nil
 }
 
-// Fill sets the parameters that nobody gave, and returns their places in the manifest.
+// FillParams sets the parameters that the user did not set, and returns the manifest field that
+// each came from.
 func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string, error) {
 	set, fields := map[string]any{}, map[string]string{}
 	for _, p := range scenario.Describe(params) {
@@ -201,7 +207,7 @@ func (m *Manifest) Fill(params any, given func(string) bool) (map[string]string,
 		if !said || given(p.Name) {
 			continue
 		}
-		if p.Type == "bool" { // whether there is a budget
+		if p.Type == "bool" { // a boolean "budget" only specifies whether a PDB exists
 			value = value != "none"
 		}
 		set[p.Name], fields[p.Name] = value, m.Fields[p.Name]
@@ -227,7 +233,7 @@ func or[T any](value *T, fallback T) T {
 	return *value
 }
 
-// deployment reads values with the API's own defaults
+// readDeployment reads the Deployment's values and applies the API defaults
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
 func (m *Manifest) deployment() error {
 	d := appsv1.Deployment{}
@@ -293,7 +299,7 @@ func (m *Manifest) pods(template map[string]any) error {
 	return m.budgets(t.Labels)
 }
 
-// preStop is the longest sleep before SIGTERM, of which real pods make something.
+// readPreStop reads the duration of a container's preStop sleep. It affects real pods only.
 func (m *Manifest) preStop(pod corev1.PodSpec) {
 	for _, c := range pod.Containers {
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
@@ -302,7 +308,7 @@ func (m *Manifest) preStop(pod corev1.PodSpec) {
 	}
 }
 
-// budgets looks for those that select the pods.
+// readPDBs reads the PodDisruptionBudgets that select pods with the given labels.
 func (m *Manifest) budgets(of map[string]string) error {
 	found := 0
 	m.Values["budget"] = "none"
@@ -338,7 +344,7 @@ func (m *Manifest) budgets(of map[string]string) error {
 	return nil
 }
 
-// autoscaler looks for one that scales the object.
+// readAutoscaler reads the autoscaler that targets the workload, if there is one.
 func (m *Manifest) autoscaler() error {
 	for _, o := range m.objects {
 		s, is := manifest.ScalerOf(o)

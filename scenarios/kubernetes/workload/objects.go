@@ -20,17 +20,18 @@ import (
 	"reckon.dev/reckon/manifests"
 )
 
-// Name of the drill's objects, as in manifests/workload.
+// ObjectName is the name of the objects that a drill creates, as in manifests/workload.
 const Name = "drill"
 
-// Versions of the workload's template, in the order in which drills apply them.
+// Versions of the pod template, in the order in which drills apply them.
 const (
 	V1 = "v1"
 	V2 = "v2"
 	V3 = "v3"
 )
 
-// Deployment is the Deployment of these parameters at a version of its template.
+// BuildDeployment returns the Deployment object for these parameters, with the given pod template
+// version.
 func (p Deployment) Deployment(namespace, version string) (*appsv1.Deployment, error) {
 	d := &appsv1.Deployment{}
 	if err := read("workload/deployment.yaml", namespace, d); err != nil {
@@ -57,7 +58,7 @@ func (p Deployment) strategy() appsv1.DeploymentStrategy {
 	}
 }
 
-// IntOrString is the value as the API has it.
+// IntOrString converts the model's value to the Kubernetes API type.
 func IntOrString(v deployment.IntOrPercent) intstr.IntOrString { return intstr.Parse(v.String()) }
 
 func read(file, namespace string, into client.Object) error {
@@ -74,8 +75,8 @@ func read(file, namespace string, into client.Object) error {
 
 func mark(t *corev1.PodTemplateSpec, version string) { t.Labels[driver.VersionLabel] = version }
 
-// linger makes pods of the template take their time to terminate. Their grace
-// period must be longer than none, or the API server deletes them at once.
+// setTerminationDelay makes simulated pods take d to terminate. It also sets a nonzero grace
+// period, without which the API server would delete them immediately.
 func linger(t *corev1.PodTemplateSpec, d time.Duration) {
 	if d <= 0 {
 		return
@@ -84,7 +85,7 @@ func linger(t *corev1.PodTemplateSpec, d time.Duration) {
 	t.Spec.TerminationGracePeriodSeconds = new(int64(d/time.Second) + 1)
 }
 
-// Budget is a PodDisruptionBudget over the drill's pods.
+// NewPDB returns a PodDisruptionBudget that selects the drill's pods.
 func Budget(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name},
@@ -95,7 +96,7 @@ func Budget(namespace string, minAvailable intstr.IntOrString) *policyv1.PodDisr
 	}
 }
 
-// patch merges a body into the drill's object of that kind.
+// patch applies a JSON merge patch to the drill's object of the same kind as object.
 func patch(ctx context.Context, c client.Client, object client.Object, namespace, body string) error {
 	object.SetNamespace(namespace)
 	object.SetName(Name)

@@ -1,6 +1,5 @@
-// Package workload holds what the scenarios of Deployments and StatefulSets
-// share: their objects, the acts of their scripts, the series that are read
-// from recordings, and the claims about the fences of a rolling update.
+// Package workload provides what the Deployment and StatefulSet scenarios share: parameters, API
+// objects, script actions, the time series read from recordings, and claims about rolling updates.
 package workload
 
 import (
@@ -11,13 +10,13 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Strategies of a Deployment.
+// Deployment strategy types.
 const (
 	RollingUpdate = "RollingUpdate"
 	Recreate      = "Recreate"
 )
 
-// Deployment are the parameters of a Deployment.
+// DeploymentParams holds the scenario parameters that configure a Deployment.
 type Deployment struct {
 	OwnDeployment
 	Replicas                int                     `json:"replicas" min:"0" max:"2000" doc:"replicas of the Deployment"`
@@ -30,7 +29,7 @@ type Deployment struct {
 	Linger                  scenario.Duration       `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
-// DefaultDeployment has the API's own defaults.
+// DefaultDeployment returns parameters with the Kubernetes API defaults.
 func DefaultDeployment(replicas int) Deployment {
 	return Deployment{
 		Replicas: replicas, Strategy: RollingUpdate,
@@ -39,7 +38,7 @@ func DefaultDeployment(replicas int) Deployment {
 	}
 }
 
-// Check refuses what the API server would refuse
+// Check rejects parameters that the API server would reject
 // (pkg/apis/apps/validation/validation.go, ValidateDeploymentSpec, v1.37.2).
 func (p Deployment) Check() error {
 	if p.ProgressDeadlineSeconds <= p.MinReadySeconds {
@@ -54,13 +53,13 @@ func (p Deployment) Check() error {
 	return nil
 }
 
-// Spec is the Deployment as the model has it.
+// ModelSpec converts the parameters to the spec that the Deployment model uses.
 func (p Deployment) Spec() deployment.Spec {
 	return deployment.Spec{Replicas: p.Replicas, Surge: p.MaxSurge, Unavailable: p.MaxUnavailable, Recreate: p.Strategy == Recreate}
 }
 
-// Fences are the least that may be available and the most that may be wanted,
-// in pods, while an update is under way.
+// PodBounds returns the minimum number of available pods (replicas - maxUnavailable) and the
+// maximum number of desired pods (replicas + maxSurge) during an update.
 func (p Deployment) Fences() (least, most int) {
 	if p.Strategy == Recreate {
 		return 0, p.Replicas
@@ -69,18 +68,19 @@ func (p Deployment) Fences() (least, most int) {
 	return max(0, p.Replicas-unavailable), p.Replicas + surge
 }
 
-// MostReplicas is the greatest Deployment that can be asked for.
+// MaxReplicas is the largest Deployment size that the parameters allow.
 const MostReplicas = 2000
 
-// crowd is from how many pods on a run is alone on its cluster: the controllers
-// are busy with it for seconds, which others would notice.
+// dedicatedClusterThreshold is the pod count from which a run gets its own cluster. Such a run
+// keeps the controllers busy for seconds, which would delay other runs.
 const crowd = 200
 
-// Crowd says whether any of the sizes is too large to share a cluster.
+// NeedsDedicatedCluster reports whether any of the sizes is too large for a shared cluster.
 func Crowd(sizes ...int) bool { return slices.Max(sizes) >= crowd }
 
-// PodTime is about how long n pods take to be made or to go.
+// EstimatePodTime returns roughly how long it takes to create or delete n pods.
 func PodTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }
 
-// Quiet is how long nothing may change after the end, unless a drill says otherwise.
+// DefaultQuietPeriod is how long a workload must stay unchanged at the end of a run, unless the
+// drill overrides it.
 const Quiet = scenario.Duration(5 * time.Second)

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// PodsFollow is the claim that pods do what their ReplicaSet wants and nothing
-// else: none is made beyond its size, none goes before it wants fewer.
+// PodCountClaims claims that pods follow their ReplicaSet: no pod is created beyond spec.replicas,
+// and none is deleted until spec.replicas decreases.
 func (k Key) PodsFollow(window series.Window) []judge.Claim {
 	if k.NoPods {
 		return nil
@@ -28,12 +28,12 @@ func (k Key) PodsFollow(window series.Window) []judge.Claim {
 	}}
 }
 
-// follow walks along the sizes and pods of all versions. The ReplicaSet
-// controller may not have seen the newest size yet, so the one before counts
-// too, until there are as many pods as the newest says.
+// podCountChecker compares each version's pod count with its ReplicaSet's size. The ReplicaSet
+// controller may not have observed the latest size yet, so the previous size is also accepted until
+// the pod count reaches the latest one.
 type follow struct {
 	versions []string
-	before   []float64 // the last other size of each version
+	before   []float64 // previous size of each version
 	last     []series.Value
 }
 

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Requests adds to an answer key what is said of the requests, over a window
-// that ends with the quiet period, with pods that take so long to start up.
+// AddRequestPredictions adds the series, claims, guards and charts about requests to out. The
+// window must end with the quiet period, and startup is the new pods' startup time.
 func (k Key) Requests(out *judge.Prediction, p Serving, startup time.Duration, limits map[string]float64, window series.Window) {
 	out.Definitions = append(out.Definitions, series.RequestDefinitions(driver.HTTP, k.Versions...)...)
 	out.Definitions = append(out.Definitions, k.requestSeries()...)
@@ -30,11 +30,12 @@ func (k Key) Requests(out *judge.Prediction, p Serving, startup time.Duration, l
 	out.Chart.Panels = append(judge.RequestPanels(driver.HTTP, k.Versions), out.Chart.Panels...)
 }
 
-// errorLimit of the guard on errors, in percent, unless the drill sets another: an
-// update should lose no request.
+// defaultErrorLimit is the error guard's default limit, in percent. An update should lose no
+// request.
 const errorLimit = 0
 
-// RequestGuardNames says what each guard on requests limits, where pods are real.
+// RequestGuardDescriptions maps the ids of the request guards to their descriptions. These guards
+// apply to real pods only.
 func RequestGuardNames() map[string]string {
 	return map[string]string{
 		judge.ErrorsGuard:  "failed requests, in percent of those of one second, where pods are real",
@@ -48,24 +49,24 @@ func requestGuards(limits map[string]float64, failing *float64, window series.Wi
 	return []judge.Guard{errors, latency}
 }
 
-// Bounds of what an update may lose.
+// Delays that bound how many requests an update can lose.
 const (
-	// minSync is between two writes of kube-proxy's rules
+	// kubeProxyMinSync is the minimum time between two rule updates by kube-proxy
 	// (iptables.minSyncPeriod, pkg/proxy/apis/config/v1alpha1/defaults.go:66, v1.37.2).
 	minSync = time.Second
-	// propagation is what a write takes beyond that, on a busy machine: the
-	// EndpointSlice, its watch, and iptables-restore. Real runs had 0.05 to 0.2 s.
+	// endpointPropagation is the extra time allowed for the EndpointSlice update, its watch and
+	// iptables-restore on a busy machine. Real runs took 0.05 to 0.2 s.
 	propagation = time.Second
-	// unrouted is how long requests may still be led to a pod that accepts none.
+	// staleRouteTime is how long requests may still be routed to a pod that no longer accepts them.
 	unrouted = minSync + propagation
-	// notice is how long a kubelet may take to learn of a deletion and to have the
-	// runtime send SIGTERM; requests that are sent in it are answered.
+	// sigtermDelay is the time allowed from a pod's deletion to SIGTERM. Requests sent during it
+	// succeed.
 	notice = time.Second
-	// receipt is how late the recorder may learn of what happened.
+	// recorderLag is the maximum delay before the recorder observes an event.
 	receipt = 500 * time.Millisecond
 )
 
-// Sources of what becomes of requests.
+// Source references for the claims about requests.
 const (
 	killed   = "pkg/kubelet/kuberuntime/kuberuntime_container.go:896, 915 (v1.37.2): the preStop sleep, then SIGTERM"
 	unready  = "k8s.io/endpointslice/utils.go:39 (v0.37.2): a pod that terminates is not ready from its deletion on, but serving as long as it is Ready"
@@ -75,20 +76,22 @@ const (
 	noRetry  = "the client sends each request once"
 )
 
-// Cost is what is predicted of the requests of an update.
+// RequestLoss is the predicted effect of an update on requests.
 type Cost struct {
-	// Least and Most are how many requests fail.
+	// Min and Max bound the number of failed requests.
 	Least, Most int64
-	// Outage: for this long at least no pod serves. 0: there need be none.
+	// Outage is the minimum time during which no pod serves requests. Zero means that there may be
+	// no outage.
 	Outage time.Duration
 	Why    string
 	Basis  []string
 }
 
-// serves is how long a pod goes on serving after its deletion, at least.
+// servingTimeAfterDeletion returns the minimum time for which a deleted pod keeps serving.
 func (p Serving) serves(d Deployment) time.Duration { return p.PreStop.Std() + d.Linger.Std() }
 
-// Cost of an update of one or more pods, whose new pods become ready so long after they run.
+// PredictLoss predicts the requests lost in an update of at least one pod, given the new pods'
+// startup time.
 func (p Serving) Cost(d Deployment, startup time.Duration) Cost {
 	least, _ := d.Fences()
 	switch {
@@ -106,8 +109,8 @@ func (p Serving) Cost(d Deployment, startup time.Duration) Cost {
 	}
 }
 
-// unrouted is after how long a pod can end without a loss: what is under way may
-// be cut off.
+// safeShutdownDelay returns how long a deleted pod must keep serving to lose no request. A pod that
+// exits without draining needs extra time for requests in flight.
 func (p Serving) unrouted() time.Duration {
 	if p.Shutdown == driver.Exit {
 		return unrouted + p.Work.Std()
@@ -115,19 +118,20 @@ func (p Serving) unrouted() time.Duration {
 	return unrouted
 }
 
-// ledTo is how long requests may be led to a pod that accepts none. A lone pod goes
-// as soon as its successor is available. Without minReadySeconds that is when it
-// is ready, which kube-proxy has just written, so that it waits; afterwards it does not.
+// maxStaleRouteTime returns how long requests may be routed to a pod that no longer accepts them. A
+// single replica is deleted as soon as its successor is available. Without minReadySeconds,
+// kube-proxy has just added the successor and waits for minSyncPeriod before it removes the old
+// pod. With a long enough minReadySeconds, it does not have to wait.
 func ledTo(d Deployment) time.Duration {
-	soonest := deployment.Rules{}.AvailableBounds(d.MinReadySeconds).NotBefore // in every release
+	soonest := deployment.Rules{}.AvailableBounds(d.MinReadySeconds).NotBefore // the same in every release
 	if d.Replicas == 1 && soonest >= unrouted {
 		return propagation
 	}
 	return unrouted
 }
 
-// costOfOutage: all old pods are told to go before any new one is there. They go on
-// serving until SIGTERM, since no ready endpoint is preferred to theirs.
+// lossWithOutage handles updates that delete all old pods before a new one is ready. The old pods
+// serve until SIGTERM, because kube-proxy falls back to terminating endpoints.
 func (p Serving) costOfOutage(d Deployment, startup time.Duration) Cost {
 	outage := max(0, startup-p.serves(d)-notice)
 	most := max(0, startup+PodStart+Reaction+unrouted+p.Work.Std()-p.serves(d))
@@ -142,7 +146,8 @@ func (p Serving) costOfOutage(d Deployment, startup time.Duration) Cost {
 	}
 }
 
-// costOfRecreate: the new pods are made when the old ones have ended.
+// lossWithRecreate handles the Recreate strategy, which creates new pods only after the old ones
+// have exited.
 func (p Serving) costOfRecreate(d Deployment, startup time.Duration) Cost {
 	return Cost{
 		Least: p.requests(startup) + p.cut(), Most: p.requests(startup + PodStart + Reaction + p.Ending() - p.PreStop.Std() + unrouted), Outage: startup,
@@ -151,18 +156,19 @@ func (p Serving) costOfRecreate(d Deployment, startup time.Duration) Cost {
 	}
 }
 
-// cut is how many requests are under way when the last pod exits at once.
+// abortedRequests returns the number of requests in flight when the last pod exits without
+// draining.
 func (p Serving) cut() int64 {
 	if p.Shutdown != driver.Exit {
 		return 0
 	}
-	return max(0, p.requests(p.Work.Std())-1) // one may be due as another is answered
+	return max(0, p.requests(p.Work.Std())-1) // one request may start just as another finishes
 }
 
 func (p Serving) requests(d time.Duration) int64 { return int64(float64(p.Rate) * d.Seconds()) }
 
-// failing is the worst share of failed requests in a second, in percent, where
-// that follows. Pods that refuse some by themselves have others.
+// peakErrorPercent returns the predicted error rate of the worst second, or nil if it cannot be
+// predicted. Pods with a concurrency limit may reject additional requests.
 func (p Serving) failing(d Deployment, startup time.Duration) *float64 {
 	cost := p.Cost(d, startup)
 	switch {
@@ -174,7 +180,7 @@ func (p Serving) failing(d Deployment, startup time.Duration) *float64 {
 	return nil
 }
 
-// Lost is the claim about how many requests the update loses, and those about when.
+// LostRequestClaims returns claims about how many requests the update loses, and when.
 func (k Key) Lost(p Serving, startup time.Duration, window series.Window) []judge.Claim {
 	cost := p.Cost(k.Deployment, startup)
 	out := []judge.Claim{{ID: "lost", Sentence: cost.Why, Basis: cost.Basis,
@@ -188,8 +194,8 @@ func (k Key) Lost(p Serving, startup time.Duration, window series.Window) []judg
 	return append(out, k.answering(startup, window)...)
 }
 
-// causes are those of which the end of a pod makes requests fail, where pods
-// refuse some of them by themselves. Otherwise any cause counts.
+// causes returns the failure causes to attribute to pod termination if pods also reject requests
+// because of a concurrency limit. Otherwise it returns nil, which counts all causes.
 func (p Serving) causes() []recording.Cause {
 	if p.Concurrency == 0 {
 		return nil
@@ -197,8 +203,8 @@ func (p Serving) causes() []recording.Cause {
 	return []recording.Cause{recording.Refused, recording.Reset, recording.TimedOut, recording.Other}
 }
 
-// answering: a version answers only while a pod of it is there to. What a
-// recording says of a new one's start-up that is shorter than receipt is too little.
+// responseClaims claims that a version responds only while one of its pods is ready. It skips new
+// versions whose startup time is below recorderLag, for which the recording is too imprecise.
 func (k Key) answering(startup time.Duration, window series.Window) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -215,7 +221,8 @@ func (k Key) answering(startup time.Duration, window series.Window) []judge.Clai
 	return out
 }
 
-// lostOnlyThen: before a pod gets SIGTERM nothing is lost, ready or not.
+// lossWindowClaim claims that requests fail only between the first SIGTERM and shortly after the
+// update. Before SIGTERM, even a terminating pod loses no request.
 func (k Key) lostOnlyThen(p Serving, window series.Window) judge.Claim {
 	serves := p.serves(k.Deployment)
 	return judge.Claim{
@@ -228,8 +235,8 @@ func (k Key) lostOnlyThen(p Serving, window series.Window) judge.Claim {
 	}
 }
 
-// unserved: where no pod serves nothing is answered. The recorder may learn late
-// that one does again.
+// noResponseClaim claims that no request succeeds while no pod is ready. It allows for the recorder
+// observing the next ready pod late.
 func unserved(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
@@ -240,7 +247,7 @@ func unserved(window series.Window) judge.Claim {
 	}
 }
 
-// requestSeries are those that claims on requests read of pods.
+// requestSeries defines the pod series that the request claims use.
 func (k Key) requestSeries() []series.Definition {
 	const doc = "pods that are ready, terminating ones included"
 	routable := func(v *series.View) bool { return v.Is("Ready", "True") }

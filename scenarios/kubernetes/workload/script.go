@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Steps of the scripts, which claims name as windows.
+// Names of script steps. Claims use them to define time windows.
 const (
 	StepDeploy   = "deploy v1"
 	StepRequests = "requests begin"
@@ -24,27 +24,27 @@ const (
 	StepEnd      = "requests end"
 )
 
-// Limits of waiting. They bound a run that goes wrong; none of them is a claim.
+// Timeouts that end a run that has gone wrong. No claim depends on them.
 const (
 	SetUpLimit   = 60 * time.Second
 	ControlLimit = 30 * time.Second
 )
 
-// Script are the acts on one Deployment.
+// DeploymentScript provides the script actions for one Deployment.
 type Script struct {
 	Deployment Deployment
 	Stage      *driver.Stage
-	// App is the program in the pods, where pods are real.
+	// App configures the test application on clusters with real pods.
 	App driver.App
 
-	// written is the generation that our last write made. What the recorder
-	// shows may be older than that, and complete as of then: such a status must
-	// never be taken for an answer (Shopify/krane#325, argo-rollouts#1526).
+	// lastGeneration is the generation that the script's last write produced. The recorder may
+	// still hold an older, complete status, which must not be mistaken for the result of that write
+	// (Shopify/krane#325, argo-rollouts#1526).
 	written int64
 }
 
-// Deploy creates the Deployment at a version and waits until it is complete.
-// What is not reached here leaves nothing to judge.
+// Deploy creates the Deployment at a version and waits until its rollout is complete. A timeout
+// here makes the run invalid, because there is nothing to judge.
 func (s *Script) Deploy(ctx context.Context, version string) error {
 	return s.Stage.Step(ctx, StepDeploy, func(ctx context.Context) error {
 		s.Stage.Startup(version, 0)
@@ -65,22 +65,23 @@ func (s *Script) Deploy(ctx context.Context, version string) error {
 	})
 }
 
-// Complete waits until the controller says of the spec as we wrote it last, and
-// not of an older one, that all pods are of the version, wanted and available.
+// WaitComplete waits until the controller has observed the script's last write and reports that all
+// desired pods are at the version and available.
 func (s *Script) Complete(ctx context.Context, version string, limit time.Duration) error {
 	return s.Stage.Until(ctx, version+" complete", Deployments, limit, func(v *series.View) bool {
 		return s.current(v) && Complete(v, version)
 	})
 }
 
-// current says whether the view has our last write and the controller has observed it.
+// observedLastWrite reports whether v includes the script's last write and the controller has
+// observed it.
 func (s *Script) current(v *series.View) bool {
 	return v.Metadata.Name == Name && int64(v.Metadata.Generation) >= s.written && Observed(v)
 }
 
-// Complete is what `kubectl rollout status` takes for the end of a rollout
-// (DeploymentStatusViewer.Status, k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go,
-// v0.37.2), for one version of the template.
+// IsRolloutComplete reports whether the rollout of a template version is complete, by the criteria
+// of `kubectl rollout status` (DeploymentStatusViewer.Status,
+// k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go, v0.37.2).
 func Complete(v *series.View, version string) bool {
 	wanted := int(number(v.Spec.Replicas))
 	return v.Metadata.Name == Name && Observed(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
@@ -92,8 +93,8 @@ func (s *Script) Apply(ctx context.Context, version string) error {
 	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version))
 }
 
-// Restart is what `kubectl rollout restart` does, with the mark of a version so
-// that the pods can be told apart (k8s.io/kubectl/pkg/polymorphichelpers/objectrestarter.go:41, v0.37.2).
+// Restart does what `kubectl rollout restart` does, and also sets the version label to distinguish
+// old pods from new ones (k8s.io/kubectl/pkg/polymorphichelpers/objectrestarter.go:41, v0.37.2).
 func (s *Script) Restart(ctx context.Context, version string) error {
 	at := s.Stage.Clock.Now().UTC().Format(time.RFC3339)
 	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q},"labels":{%q:%q}}}}}`,
@@ -105,7 +106,7 @@ func (s *Script) Scale(ctx context.Context, replicas int) error {
 	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas))
 }
 
-// Patch merges a body into the Deployment.
+// Patch applies a JSON merge patch to the Deployment.
 func (s *Script) Patch(ctx context.Context, body string) error {
 	d := &appsv1.Deployment{}
 	if err := patch(ctx, s.Stage.Client, d, s.Stage.Namespace, body); err != nil {
@@ -115,9 +116,9 @@ func (s *Script) Patch(ctx context.Context, body string) error {
 	return nil
 }
 
-// Still waits until the controllers are at rest: the Deployment's has observed
-// our last write, every ReplicaSet has the pods that it wants, those that are
-// ready are available, none still terminates, and nothing has changed for half a second.
+// WaitIdle waits until the controllers are idle: the script's last write is observed, every
+// ReplicaSet has its desired pods, all ready pods are available, no pod is terminating, and nothing
+// has changed for half a second.
 func (s *Script) Still(ctx context.Context, limit time.Duration) error {
 	begin := s.Stage.Clock.Now()
 	if err := s.Stage.Until(ctx, "our last write observed", Deployments, limit, s.current); err != nil {
@@ -138,14 +139,15 @@ func (s *Script) Still(ctx context.Context, limit time.Duration) error {
 	}
 }
 
-// sized says whether every ReplicaSet has seen its size and has that many pods.
+// replicaSetsConverged reports whether every ReplicaSet has its desired number of pods and all its
+// ready pods are available.
 func (s *Script) sized() bool {
 	return s.all(ReplicaSets, func(v *series.View) bool {
 		return Observed(v) && v.Status.Replicas == int(number(v.Spec.Replicas)) && v.Status.ReadyReplicas == v.Status.AvailableReplicas
 	})
 }
 
-// all says whether all objects of the resource match, as they are now.
+// allMatch reports whether all current objects of the resource satisfy match.
 func (s *Script) all(resource string, match func(v *series.View) bool) bool {
 	for _, o := range s.Stage.Recorder.Objects(resource, s.Stage.Namespace) {
 		var v series.View
@@ -156,7 +158,7 @@ func (s *Script) all(resource string, match func(v *series.View) bool) bool {
 	return true
 }
 
-// Finish holds still and then asks the controller for a sign of life.
+// Finish waits for the quiet period and then verifies that the controller is still alive.
 func (s *Script) Finish(ctx context.Context, quiet time.Duration) error {
 	if err := s.Stage.Step(ctx, StepQuiet, func(ctx context.Context) error { return s.Stage.Quiet(ctx, quiet) }); err != nil {
 		return err
@@ -164,7 +166,8 @@ func (s *Script) Finish(ctx context.Context, quiet time.Duration) error {
 	return s.Stage.Step(ctx, StepAsk, s.ask)
 }
 
-// ask changes what no pod depends on and waits until the controller has observed it.
+// checkLiveness makes a spec change that affects no pod and waits until the controller has observed
+// it.
 func (s *Script) ask(ctx context.Context) error {
 	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, AskedLabel, s.Deployment.RevisionHistoryLimit+1)
 	if err := s.Patch(ctx, body); err != nil {
@@ -176,8 +179,8 @@ func (s *Script) ask(ctx context.Context) error {
 	})
 }
 
-// Settle waits until the version is complete, every other pod is gone and the
-// controllers are at rest.
+// WaitSettled waits until the version's rollout is complete, all other pods are gone and the
+// controllers are idle.
 func (s *Script) Settle(ctx context.Context, version string, limit time.Duration) error {
 	if err := s.Complete(ctx, version, limit); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Resources that the series are read from.
+// Names of the recorded resources that the series are read from.
 const (
 	Deployments  = "deployments.apps"
 	ReplicaSets  = "replicasets.apps"
@@ -17,41 +17,42 @@ const (
 	Budgets      = "poddisruptionbudgets.policy"
 )
 
-// Annotations that the Deployment controller keeps (pkg/controller/deployment/util/deployment_util.go:37-50, v1.37.2).
+// Annotations that the Deployment controller maintains
+// (pkg/controller/deployment/util/deployment_util.go:37-50, v1.37.2).
 const (
 	revisionAnnotation = "deployment.kubernetes.io/revision"
 	desiredAnnotation  = "deployment.kubernetes.io/desired-replicas"
 	maxAnnotation      = "deployment.kubernetes.io/max-replicas"
 )
 
-// AskedLabel is set on a workload together with a change that its controller
-// has to observe: whether it does says whether it lives.
+// LivenessCheckLabel is set on a workload together with a harmless spec change. If the controller
+// then updates observedGeneration, it is still alive.
 const AskedLabel = "reckon.dev/asked"
 
-// Series names. Those of one version take the version: Wanted("v1").
+// Names of time series. Per-version series are named by functions, such as DesiredReplicasOf("v1").
 const (
 	Replicas    = "replicas"    // spec.replicas of the Deployment
-	Template    = "template"    // version of its template
+	Template    = "template"    // version of its pod template
 	Revision    = "revision"    // its revision annotation
 	Progressing = "progressing" // condition Progressing as status/reason
-	Done        = "done"        // 1 while kubectl rollout status would say so of the last version
-	Answered    = "answered"    // 1 once the controller observed what it was asked for last
-	Total       = "total"       // pods that all ReplicaSets want
-	Available   = "available"   // available pods by the ReplicaSets' status
-	Live        = "live"        // pods that exist and do not terminate
+	Done        = "done"        // 1 while the last version's rollout is complete
+	Answered    = "answered"    // 1 once the controller has observed the liveness check
+	Total       = "total"       // sum of spec.replicas of all ReplicaSets
+	Available   = "available"   // sum of status.availableReplicas of all ReplicaSets
+	Live        = "live"        // pods that exist and are not terminating
 	Terminating = "terminating" // pods that are being deleted
-	Existing    = "existing"    // both
-	Unfinished  = "unfinished"  // those of them that have not ended
-	Ready       = "ready"       // live pods that are Ready
-	Missing     = "missing"     // pods of v1 that were wanted at the begin and do not live any more
-	Short       = "short"       // available pods that are missing below the lower fence
-	Allowed     = "allowed"     // disruptions that the budget allows
-	Healthy     = "healthy"     // pods that the budget counts as healthy
-	Routable    = "routable"    // pods that are Ready, whether they terminate or not
-	Unsettled   = "unsettled"   // 1 while a pod terminates or none is ready
+	Existing    = "existing"    // all pods, including terminating ones
+	Unfinished  = "unfinished"  // pods that have neither succeeded nor failed
+	Ready       = "ready"       // pods that are Ready and not terminating
+	Missing     = "missing"     // spec.replicas minus the non-terminating pods of v1
+	Short       = "short"       // available pods missing below replicas - maxUnavailable
+	Allowed     = "allowed"     // status.disruptionsAllowed of the PDB
+	Healthy     = "healthy"     // status.currentHealthy of the PDB
+	Routable    = "routable"    // pods that are Ready, including terminating ones
+	Unsettled   = "unsettled"   // 1 while a pod is terminating or no pod is ready
 )
 
-// Series of one version's ReplicaSet and pods.
+// DesiredReplicasOf and the functions below name the series of one version's ReplicaSet and pods.
 func Wanted(version string) string       { return "wanted." + version }
 func Sized(version string) string        { return "pods." + version }
 func AvailableOf(version string) string  { return "available." + version }
@@ -64,7 +65,7 @@ func Sets(version string) string         { return "sets." + version }
 func RoutableOf(version string) string   { return "routable." + version }
 func unfinishedOf(version string) string { return "unfinished." + version }
 
-// BudgetDefinitions are the series of the drill's PodDisruptionBudget.
+// PDBDefinitions defines the series of the drill's PodDisruptionBudget.
 func BudgetDefinitions() []series.Definition {
 	budget := func(name, doc string, value func(*series.View) int) series.Definition {
 		return series.Definition{Name: name, Unit: "pods", Doc: doc, Object: &series.FromObject{Resource: Budgets, Value: func(v *series.View) (series.Value, bool) {
@@ -77,7 +78,7 @@ func BudgetDefinitions() []series.Definition {
 	}
 }
 
-// Definitions are the series of a Deployment whose template takes these versions.
+// Definitions defines the series of a Deployment whose pod template goes through these versions.
 func Definitions(versions ...string) []series.Definition {
 	defs := []series.Definition{
 		ofDeployment(Replicas, "spec.replicas of the Deployment", func(v *series.View) (series.Value, bool) {
@@ -153,14 +154,14 @@ func progressing(v *series.View) (series.Value, bool) {
 	return series.Value{}, false
 }
 
-// answered is 1 when the workload carries what was asked last and its
-// controller has observed the generation that came with it.
+// livenessConfirmed returns 1 once the workload has LivenessCheckLabel and its controller has
+// observed that generation.
 func answered(v *series.View) (series.Value, bool) {
 	return truth(v.Metadata.Labels[AskedLabel] != "" && Observed(v)), true
 }
 
-// Observed says whether the controller's status speaks of the spec as it is. A
-// status that does not must never be read as success (kubernetes#49637).
+// IsGenerationObserved reports whether status.observedGeneration has caught up with the spec. A
+// stale status must never be read as success (kubernetes#49637).
 func Observed(v *series.View) bool {
 	var seen int
 	return json.Unmarshal(v.Status.ObservedGeneration, &seen) == nil && seen >= v.Metadata.Generation
@@ -191,7 +192,8 @@ func annotation(name string) func(*series.View) float64 {
 	}
 }
 
-// pods counts pods, of a version or of all (""), without those of the harness.
+// pods defines a series that counts the matching pods of a version, or of all versions if version
+// is empty. It ignores Reckon's helper pods.
 func pods(name, version, doc string, counts func(*series.View) bool) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Doc: doc, Sum: &series.SumOfObjects{
 		Resource: Pods, Value: func(v *series.View) (float64, bool) {
@@ -203,9 +205,9 @@ func pods(name, version, doc string, counts func(*series.View) bool) series.Defi
 
 func isLive(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" }
 
-// isUnfinished is what Recreate waits for to be over: a pod whose containers have
-// all ended is there until the kubelet removes it, and counts no more
-// (pkg/controller/deployment/recreate.go:110, v1.37.2). Simulated pods go at once.
+// isUnfinished reports whether a pod has neither succeeded nor failed. The Recreate strategy waits
+// only for such pods, although a finished pod exists until the kubelet removes it
+// (pkg/controller/deployment/recreate.go:110, v1.37.2). Simulated pods are removed immediately.
 func isUnfinished(v *series.View) bool {
 	return v.Status.Phase != "Succeeded" && v.Status.Phase != "Failed"
 }

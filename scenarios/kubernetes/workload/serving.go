@@ -13,14 +13,15 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Serving are the parameters of pods that answer requests, where pods are real.
+// ServingParams configures the requests and how real pods handle them during shutdown.
 type Serving struct {
 	scenario.Requests
 	Shutdown string            `json:"shutdown" enum:"drain,exit" doc:"what the program does on SIGTERM, where pods are real: refuse what is new and end what is under way, or exit at once; with linger it first serves on for so long"`
 	PreStop  scenario.Duration `json:"preStop" doc:"how long the kubelet sleeps before it sends SIGTERM, in whole seconds, where pods are real"`
 }
 
-// DefaultServing is a program that shuts down as most web servers do.
+// DefaultServing returns parameters for an application that drains on SIGTERM, as most web servers
+// do.
 func DefaultServing() Serving {
 	return Serving{
 		Requests: scenario.Requests{Rate: 100, Work: scenario.Duration(20 * time.Millisecond)},
@@ -28,7 +29,7 @@ func DefaultServing() Serving {
 	}
 }
 
-// Check refuses what contradicts itself.
+// Check rejects invalid or contradictory parameters.
 func (p Serving) Check(d Deployment) error {
 	if err := p.Requests.Check(); err != nil {
 		return err
@@ -42,7 +43,7 @@ func (p Serving) Check(d Deployment) error {
 	return nil
 }
 
-// App is the program in real pods, which become ready after a start-up time.
+// App returns the test application's configuration for real pods with the given startup time.
 func (p Serving) App(d Deployment, startup time.Duration) driver.App {
 	app := driver.App{
 		ReadyAfter: startup, Concurrency: p.Concurrency, Work: p.Work.Std(), OnTerm: p.Shutdown, PreStop: p.PreStop.Std(),
@@ -54,11 +55,11 @@ func (p Serving) App(d Deployment, startup time.Duration) driver.App {
 	return app
 }
 
-// Ending is how long a real pod may take to terminate, beside its linger: its
-// preStop, what it drains, and what the kubelet needs for both.
+// TerminationTime returns how long a real pod may take to terminate, excluding the linger
+// parameter: the preStop sleep, draining, and the kubelet's overhead.
 func (p Serving) Ending() time.Duration { return p.PreStop.Std() + scenario.AnswerLimit + notice }
 
-// service is what requests are sent to.
+// service returns the Service that receives the requests.
 func service(namespace string) *corev1.Service {
 	return &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name},
@@ -69,10 +70,10 @@ func service(namespace string) *corev1.Service {
 	}
 }
 
-// before is how long requests are sent before anything is done to the pods.
+// baselineDuration is how long requests are sent before the script changes any pod.
 const before = 3 * time.Second
 
-// Serve begins to send requests to the pods by way of their Service.
+// StartRequests returns an action that starts sending requests to the pods through their Service.
 func (s *Script) Serve(p Serving) Act {
 	if !p.Sends(s.Stage.On) {
 		return func(context.Context) error { return nil }
@@ -87,7 +88,7 @@ func (s *Script) Serve(p Serving) Act {
 	return func(ctx context.Context) error { return InOrder(ctx, start, wait) }
 }
 
-// EndRequests ends what Serve began.
+// StopRequests returns an action that stops the requests.
 func (s *Script) EndRequests(p Serving) Act {
 	if !p.Sends(s.Stage.On) {
 		return func(context.Context) error { return nil }

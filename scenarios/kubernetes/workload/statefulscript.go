@@ -14,19 +14,19 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// StatefulScript are the acts on one StatefulSet.
+// StatefulSetScript provides the script actions for one StatefulSet.
 type StatefulScript struct {
 	StatefulSet StatefulSet
 	Stage       *driver.Stage
 }
 
-// Step makes an act that is a named step.
+// Step wraps do in a named, recorded step.
 func (s StatefulScript) Step(name string, do Act) Act {
 	return func(ctx context.Context) error { return s.Stage.Step(ctx, name, do) }
 }
 
-// Deploy creates the StatefulSet at a version and waits until it is complete and
-// at rest. What is not reached here leaves nothing to judge.
+// Deploy creates the StatefulSet at a version and waits until it is complete and idle. A timeout
+// here makes the run invalid, because there is nothing to judge.
 func (s StatefulScript) Deploy(ctx context.Context, version string) error {
 	return s.Stage.Step(ctx, StepDeploy, func(ctx context.Context) error {
 		s.Stage.Readiness.Open(version)
@@ -45,9 +45,8 @@ func (s StatefulScript) Deploy(ctx context.Context, version string) error {
 	})
 }
 
-// Updated waits until the controller says of the spec as it is now, and not of an
-// older one, that so many pods are at the template's revision and all are ready,
-// and until nothing moves any more.
+// WaitUpdated waits until the controller has observed the current spec, the given number of pods
+// are at the update revision, all replicas are ready, and nothing changes any more.
 func (s StatefulScript) Updated(ctx context.Context, version string, pods int, limit time.Duration) error {
 	err := s.Stage.Until(ctx, fmt.Sprintf("%d pods at %s", pods, version), StatefulSets, limit, func(v *series.View) bool {
 		n := s.StatefulSet.Replicas
@@ -60,10 +59,10 @@ func (s StatefulScript) Updated(ctx context.Context, version string, pods int, l
 	return s.Still(ctx, restTime, limit)
 }
 
-// restTime is how long nothing must have moved where nothing is to be waited for.
+// idleTime is how long objects must stay unchanged to count as idle.
 const restTime = 500 * time.Millisecond
 
-// Still waits until StatefulSet and pods have not changed for a while.
+// WaitIdle waits until the StatefulSet and its pods have not changed for d.
 func (s StatefulScript) Still(ctx context.Context, d, limit time.Duration) error {
 	for _, resource := range []string{StatefulSets, Pods} {
 		if err := s.Stage.Still(ctx, resource, d, limit); err != nil {
@@ -73,7 +72,7 @@ func (s StatefulScript) Still(ctx context.Context, d, limit time.Duration) error
 	return nil
 }
 
-// Exists waits until there is a pod of a version at the ordinal.
+// WaitForPod waits until a pod of the version exists at the ordinal.
 func (s StatefulScript) Exists(ctx context.Context, ordinal int, version string, limit time.Duration) error {
 	return s.Stage.Until(ctx, PodName(ordinal)+" at "+version, Pods, limit, func(v *series.View) bool {
 		return v.Metadata.Name == PodName(ordinal) && v.Metadata.Labels[driver.VersionLabel] == version
@@ -85,18 +84,18 @@ func (s StatefulScript) Apply(ctx context.Context, version string) error {
 	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version))
 }
 
-// MovePartition changes the partition.
+// SetPartition sets updateStrategy.rollingUpdate.partition.
 func (s StatefulScript) MovePartition(ctx context.Context, to int) error {
 	return s.Patch(ctx, fmt.Sprintf(`{"spec":{"updateStrategy":{"rollingUpdate":{"partition":%d}}}}`, to))
 }
 
-// Patch merges a body into the StatefulSet.
+// Patch applies a JSON merge patch to the StatefulSet.
 func (s StatefulScript) Patch(ctx context.Context, body string) error {
 	return patch(ctx, s.Stage.Client, &appsv1.StatefulSet{}, s.Stage.Namespace, body)
 }
 
-// DeleteByHand deletes the pod at an ordinal if it is of that version. It is
-// labelled before, so that a recording tells this deletion from the controller's.
+// DeletePodManually deletes the pod at an ordinal if it is at the given version. It labels the pod
+// first, so that the recording distinguishes this deletion from the controller's.
 func (s StatefulScript) DeleteByHand(ctx context.Context, ordinal int, version string) error {
 	pod := &corev1.Pod{}
 	if err := s.Stage.Client.Get(ctx, client.ObjectKey{Namespace: s.Stage.Namespace, Name: PodName(ordinal)}, pod); err != nil {
@@ -113,7 +112,7 @@ func (s StatefulScript) DeleteByHand(ctx context.Context, ordinal int, version s
 	return client.IgnoreNotFound(s.Stage.Client.Delete(ctx, pod, client.Preconditions{UID: &uid}))
 }
 
-// Finish holds still and then asks the controller for a sign of life.
+// Finish waits for the quiet period and then verifies that the controller is still alive.
 func (s StatefulScript) Finish(ctx context.Context, quiet time.Duration) error {
 	if err := s.Stage.Step(ctx, StepQuiet, func(ctx context.Context) error { return s.Stage.Quiet(ctx, quiet) }); err != nil {
 		return err
@@ -121,7 +120,8 @@ func (s StatefulScript) Finish(ctx context.Context, quiet time.Duration) error {
 	return s.Stage.Step(ctx, StepAsk, s.ask)
 }
 
-// ask changes what no pod depends on and waits until the controller has observed it.
+// checkLiveness makes a spec change that affects no pod and waits until the controller has observed
+// it.
 func (s StatefulScript) ask(ctx context.Context) error {
 	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, AskedLabel, revisionHistoryLimit+1)
 	if err := s.Patch(ctx, body); err != nil {

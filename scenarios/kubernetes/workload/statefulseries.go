@@ -9,37 +9,39 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// ByHandLabel is on a pod that the script, and not a controller, deletes.
+// ManualDeletionLabel marks a pod that the script deletes, as opposed to a controller.
 const ByHandLabel = "reckon.dev/deleted-by-hand"
 
-// Series of a StatefulSet, beside Replicas, Template, Answered, Ready and Existing.
+// Names of StatefulSet series, in addition to Replicas, Template, LivenessConfirmed, Ready and
+// Existing.
 const (
-	Partition      = "partition"       // of the update strategy
-	Unavailability = "maxUnavailable"  // of the update strategy as it is stored
-	SpecObserved   = "observed"        // 1 when the status speaks of the spec as it is
-	CurrentName    = "currentRevision" // status.currentRevision, a name
-	UpdateName     = "updateRevision"  // status.updateRevision, a name
-	Completed      = "completed"       // 1 when both are the same
+	Partition      = "partition"       // updateStrategy.rollingUpdate.partition
+	Unavailability = "maxUnavailable"  // maxUnavailable as the API server stored it
+	SpecObserved   = "observed"        // 1 when observedGeneration is current
+	CurrentName    = "currentRevision" // status.currentRevision
+	UpdateName     = "updateRevision"  // status.updateRevision
+	Completed      = "completed"       // 1 when the two revisions are equal
 	Updated        = "updatedReplicas" // status.updatedReplicas
 	StatusReplicas = "status.replicas" // status.replicas
 )
 
-// Missing pods and unset fields, in series of text.
+// Values that text series use for a missing pod and an unset field.
 const (
 	NoPod = "none"
 	Unset = "unset"
 )
 
-// Series of one ordinal: the state of its pod in full, its version, and 1 while a
-// pod lives there.
+// PodStateAt, VersionAt and NonTerminatingAt name the series of one ordinal: its pod's full state,
+// its pod's version, and 1 while it has a pod that is not terminating.
 func PodAt(ordinal int) string     { return fmt.Sprintf("pod.%d", ordinal) }
 func VersionAt(ordinal int) string { return fmt.Sprintf("version.%d", ordinal) }
 func LiveAt(ordinal int) string    { return fmt.Sprintf("live.%d", ordinal) }
 
-// LiveBelow counts the live pods of v1 at ordinals below a partition.
+// NonTerminatingBelow names the series that counts non-terminating v1 pods with ordinals below
+// partition.
 func LiveBelow(partition int) string { return fmt.Sprintf("live.below.%d", partition) }
 
-// Marks of a pod's state, after its version; a ready pod has none.
+// Suffixes that follow the version in a pod's state. A ready pod has none.
 const (
 	MarkUnready     = "?"
 	MarkTerminating = "-"
@@ -47,8 +49,8 @@ const (
 	ByHand          = " by hand"
 )
 
-// StatefulDefinitions are the series of a StatefulSet with so many ordinals, whose
-// template takes these versions.
+// StatefulSetDefinitions defines the series of a StatefulSet with the given number of ordinals,
+// partitions and pod template versions.
 func StatefulDefinitions(ordinals int, partitions []int, versions ...string) []series.Definition {
 	defs := ofStatefulSet()
 	for i := range ordinals {
@@ -139,7 +141,7 @@ func podState(v *series.View) string {
 	return state
 }
 
-// ordinalOf is the ordinal in a pod's name, or one that is below no partition.
+// ordinalOf returns the ordinal in a pod's name, or the maximum int if there is none.
 func ordinalOf(name string) int {
 	n, err := strconv.Atoi(strings.TrimPrefix(name, Name+"-"))
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// StatefulSet are the parameters of a StatefulSet.
+// StatefulSetParams holds the scenario parameters that configure a StatefulSet.
 type StatefulSet struct {
 	OwnStatefulSet
 	Replicas       int                `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
@@ -22,25 +22,26 @@ type StatefulSet struct {
 	Linger         scenario.Duration  `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
-// DefaultStatefulSet has the API's own defaults.
+// DefaultStatefulSet returns parameters with the Kubernetes API defaults.
 func DefaultStatefulSet(replicas int) StatefulSet {
 	return StatefulSet{Replicas: replicas, Policy: string(statefulset.OrderedReady)}
 }
 
-// Spec is the StatefulSet as the model has it.
+// ModelSpec converts the parameters to the spec that the StatefulSet model uses.
 func (p StatefulSet) Spec() statefulset.Spec {
 	return statefulset.Spec{
 		Replicas: p.Replicas, Policy: statefulset.Policy(p.Policy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
 	}
 }
 
-// PodName is the name of the pod at an ordinal.
+// PodName returns the name of the pod at an ordinal.
 func PodName(ordinal int) string { return fmt.Sprintf("%s-%d", Name, ordinal) }
 
 // revisionHistoryLimit is the API's default.
 const revisionHistoryLimit = 10
 
-// StatefulSet is the StatefulSet of these parameters at a version of its template.
+// BuildStatefulSet returns the StatefulSet object for these parameters, with the given pod template
+// version.
 func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet, error) {
 	set := &appsv1.StatefulSet{}
 	if err := read("workload/statefulset.yaml", namespace, set); err != nil {
@@ -59,8 +60,8 @@ func (p StatefulSet) StatefulSet(namespace, version string) (*appsv1.StatefulSet
 	return set, nil
 }
 
-// Model takes the rules of the controller manager, and the spec as the API server
-// of the run's Kubernetes version stores it.
+// Model returns the model rules for the run's kube-controller-manager version, and the spec as the
+// run's API server would store it.
 func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
 	rules, _ = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
 	spec = p.Spec()
@@ -70,13 +71,14 @@ func (p StatefulSet) Model(versions map[string]string) (rules statefulset.Rules,
 	return rules, spec
 }
 
-// StoresMaxUnavailable says whether the API server keeps maxUnavailable: its gate is its own.
+// StoresMaxUnavailable reports whether the API server keeps the maxUnavailable field. This depends
+// on the API server's own feature gate.
 func StoresMaxUnavailable(versions map[string]string) bool {
 	server, _ := statefulset.RulesFor(versions[scenario.Kubernetes])
 	return server.MaxUnavailable
 }
 
-// Prediction is an answer key without series and claims: the model, and what to know about it.
+// BasePrediction returns a prediction with the model name and notes, but no series or claims.
 func (p StatefulSet) Prediction(versions map[string]string) judge.Prediction {
 	rules, _ := p.Model(versions)
 	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.Remarks()}
@@ -84,8 +86,8 @@ func (p StatefulSet) Prediction(versions map[string]string) judge.Prediction {
 	return out
 }
 
-// gates says where maxUnavailable is lost: the API server and the controller
-// manager have a gate each, and the default differs from version to version.
+// featureGateNotes returns a note if maxUnavailable is dropped or ignored. The API server and the
+// controller manager each have a feature gate for it, whose default depends on the version.
 func (p StatefulSet) gates(rules statefulset.Rules, versions map[string]string) []string {
 	switch {
 	case p.MaxUnavailable.Value == 0:

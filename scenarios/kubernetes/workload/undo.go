@@ -18,9 +18,9 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// Undo does what `kubectl rollout undo --to-revision` does, and returns what that says.
-// Revision 0 is the one before the newest. kubectl also brings back a ReplicaSet's
-// annotations, such as the cause of the change, of which a drill has none.
+// Undo does what `kubectl rollout undo --to-revision` does and returns the message that kubectl
+// would print. Revision 0 means the previous revision. Unlike kubectl, it does not restore
+// ReplicaSet annotations such as the change cause, because drills set none.
 func (s *Script) Undo(ctx context.Context, revision int) (string, error) {
 	d, sets := &appsv1.Deployment{}, &appsv1.ReplicaSetList{}
 	if err := s.Stage.Client.Get(ctx, client.ObjectKey{Namespace: s.Stage.Namespace, Name: Name}, d); err != nil {
@@ -33,7 +33,7 @@ func (s *Script) Undo(ctx context.Context, revision int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	delete(template.Labels, appsv1.DefaultDeploymentUniqueLabelKey) // it is the controller's, of the ReplicaSet
+	delete(template.Labels, appsv1.DefaultDeploymentUniqueLabelKey) // the controller adds this label to ReplicaSets only
 	if equality.Semantic.DeepEqual(template, d.Spec.Template) {
 		return fmt.Sprintf("%v (current template already matches revision %d)", deployment.ErrSkipped, revision), nil
 	}
@@ -48,7 +48,7 @@ func (s *Script) Undo(ctx context.Context, revision int) (string, error) {
 	return "rolled back", nil
 }
 
-// templateOf is the pod template of a revision of the Deployment.
+// templateOf returns the pod template of a revision of the Deployment.
 func templateOf(d *appsv1.Deployment, sets []appsv1.ReplicaSet, revision int) (corev1.PodTemplateSpec, error) {
 	templates := map[int]corev1.PodTemplateSpec{}
 	for _, rs := range sets {

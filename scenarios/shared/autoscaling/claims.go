@@ -10,10 +10,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// A Key derives claims about an autoscaler.
+// ClaimBuilder builds claims about a HorizontalPodAutoscaler (HPA).
 type Key struct{ Rules hpa.Rules }
 
-// Basis are the places of rules.
+// SourceRefs returns the Kubernetes source locations of the rules.
 func (k Key) Basis(rules ...hpa.Rule) []string {
 	var out []string
 	for _, r := range rules {
@@ -22,8 +22,8 @@ func (k Key) Basis(rules ...hpa.Rule) []string {
 	return out
 }
 
-// Works claims that it worked all the time: else a constant size would be no more than a
-// controller that does nothing.
+// ScalingActiveClaim claims that the HPA computes a replica count throughout the window. Without
+// it, a constant size could also mean that the HPA is not working.
 func (k Key) Works(in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "active", Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.Basis(hpa.RuleActive),
@@ -31,7 +31,7 @@ func (k Key) Works(in series.Window) judge.Claim {
 	}
 }
 
-// Always claims that a series has one text only.
+// AlwaysEquals returns a check that a series has the given text throughout the window.
 func Always(of, text string, in series.Window) judge.Check {
 	return workload.Worded{
 		Check: judge.Always{Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Text(text)}, Window: in},
@@ -39,7 +39,7 @@ func Always(of, text string, in series.Window) judge.Check {
 	}
 }
 
-// Looks claims at least so many syncs.
+// MinSyncsClaim claims that the HPA syncs at least the given number of times in the window.
 func (k Key) Looks(least int, sentence string, in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "syncs", Sentence: sentence, Basis: k.Basis(hpa.RulePeriod, hpa.RuleStatus),
@@ -51,8 +51,8 @@ func (k Key) Looks(least int, sentence string, in series.Window) judge.Claim {
 	}
 }
 
-// Stays claims that the size, a series, stays after the end, while the autoscaler goes on
-// looking.
+// SteadyStateClaim claims that the replicas series stays unchanged for d while the HPA keeps
+// syncing.
 func (k Key) Stays(replicas string, d time.Duration, in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "quiet-autoscaler", Sentence: "the size does not change after the end, while the autoscaler goes on looking",

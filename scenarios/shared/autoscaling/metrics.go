@@ -1,6 +1,5 @@
-// Package autoscaling holds what scenarios share whose workload a HorizontalPodAutoscaler
-// scales: the stub of a metrics API that it asks, the autoscaler itself, and the series
-// and claims that say what it did.
+// Package autoscaling provides what scenarios with a HorizontalPodAutoscaler (HPA) share: stub
+// metrics APIs, the HPA object, and the series and claims that describe its behaviour.
 package autoscaling
 
 import (
@@ -19,21 +18,23 @@ import (
 	"reckon.dev/reckon/manifests"
 )
 
-// Stub is a metrics API: a custom resource definition whose objects are readings.
+// MetricsAPIStub imitates a metrics API with a CustomResourceDefinition whose objects are the
+// metric values.
 type Stub struct {
-	// Manifest is the definition's path below manifests.
+	// Manifest is the path of the CRD, relative to the manifests directory.
 	Manifest string
-	// Kind is that of a reading.
+	// Kind is the kind of the metric objects.
 	Kind schema.GroupVersionKind
 }
 
-// PodMetrics is what the stub serves, and the autoscaler asks for
+// PodMetrics is the stub of the resource metrics API
 // (k8s.io/metrics/pkg/apis/metrics/v1beta1/types.go:75, v0.37.2).
 var PodMetrics = Stub{
 	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
 }
 
-// PodReading is what that API says of a pod, with quantities by resource.
+// NewPodMetrics returns a PodMetrics object for pod. The usage map holds a quantity for each
+// resource.
 func PodReading(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
 	object := PodMetrics.Reading(pod.Namespace, pod.Name)
 	object.Object["timestamp"], object.Object["window"] = at.UTC().Format(time.RFC3339), "10s"
@@ -42,7 +43,7 @@ func PodReading(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructur
 	return object
 }
 
-// Serve makes the API and waits until it answers.
+// Install creates the CRD and waits until the API server serves it.
 func (s Stub) Serve(ctx context.Context, st *driver.Stage) error {
 	definition := &unstructured.Unstructured{}
 	if err := Read(s.Manifest, &definition.Object); err != nil {
@@ -67,7 +68,7 @@ func (s Stub) Serve(ctx context.Context, st *driver.Stage) error {
 	}
 }
 
-// Reading is an object of the API without contents.
+// NewObject returns an empty metric object with the given name.
 func (s Stub) Reading(namespace, name string) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: map[string]any{}}
 	object.SetGroupVersionKind(s.Kind)
@@ -76,7 +77,8 @@ func (s Stub) Reading(namespace, name string) *unstructured.Unstructured {
 	return object
 }
 
-// Autoscaler is that of a manifest, by its path below manifests, with bounds.
+// NewHPA reads an HPA from a path relative to the manifests directory and sets its namespace and
+// replica bounds.
 func Autoscaler(manifest, namespace string, least, most int) (*autoscalingv2.HorizontalPodAutoscaler, error) {
 	out := &autoscalingv2.HorizontalPodAutoscaler{}
 	if err := Read(manifest, out); err != nil {
@@ -87,7 +89,7 @@ func Autoscaler(manifest, namespace string, least, most int) (*autoscalingv2.Hor
 	return out, nil
 }
 
-// Read reads a manifest, by its path below manifests, as it is.
+// ReadManifest decodes an embedded manifest, given its path relative to the manifests directory.
 func Read(file string, into any) error {
 	text, err := manifests.Files.ReadFile(file)
 	if err == nil {

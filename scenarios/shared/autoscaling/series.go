@@ -6,32 +6,32 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// SyncPeriod is how often the autoscaler looks, as harness/infra/cluster/embedded sets it.
+// SyncPeriod is the HPA sync period that harness/infra/cluster/embedded configures.
 const SyncPeriod = 5 * time.Second
 
-// AtMost is the time from one sync to the next with what a sync itself takes. On a busy
-// machine 5.4 s were seen.
+// MaxSyncInterval is the longest expected time between two syncs, including the sync itself. A busy
+// machine took 5.4 s.
 const AtMost = SyncPeriod + time.Second
 
-// Syncs is how many syncs fall into a time at least.
+// MinSyncs returns the minimum number of HPA syncs within d.
 func Syncs(d time.Duration) int { return int((d - 100*time.Millisecond) / AtMost) }
 
-// Autoscalers is the resource.
+// HPAs is the recorded resource name of HorizontalPodAutoscalers.
 const Autoscalers = "horizontalpodautoscalers.autoscaling"
 
-// Series of an autoscaler.
+// Names of the HPA's time series.
 const (
-	Desired = "desired" // status.desiredReplicas of the autoscaler
-	Active  = "active"  // its condition ScalingActive as status/reason
-	Pulse   = "pulse"   // the counter that it last read
+	Desired = "desired" // status.desiredReplicas
+	Active  = "active"  // condition ScalingActive as status/reason
+	Pulse   = "pulse"   // the heartbeat counter that the HPA last read
 )
 
-// Valid is the condition Active of an autoscaler that works.
+// ValidMetricFound is the value of the ScalingActive series for a working HPA.
 const Valid = "True/ValidMetricFound"
 
-// Definitions are the series of an autoscaler, whose counter is read as given. The
-// controller writes a status only when it differs, so that without a counter among its
-// metrics a sync that changes nothing would leave no trace.
+// Definitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
+// controller writes the status only when it changes, so without a heartbeat most syncs would be
+// invisible.
 func Definitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
 	return []series.Definition{
 		Of(Desired, "status.desiredReplicas of the autoscaler", func(v *series.View) (series.Value, bool) {
@@ -42,12 +42,13 @@ func Definitions(pulse func(series.CurrentMetric) (text string, ok bool)) []seri
 	}
 }
 
-// Of is a series of the autoscaler.
+// DefineSeries defines a series that is read from the HPA object.
 func Of(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Autoscalers, Value: value}}
 }
 
-// Reading is the first of an autoscaler's readings that is the one that is meant, as text.
+// MetricValue returns a function that reads the first entry of status.currentMetrics that the given
+// function accepts.
 func Reading(of func(series.CurrentMetric) (text string, ok bool)) func(*series.View) (series.Value, bool) {
 	return func(v *series.View) (series.Value, bool) {
 		for _, m := range v.Status.CurrentMetrics {
@@ -59,7 +60,7 @@ func Reading(of func(series.CurrentMetric) (text string, ok bool)) func(*series.
 	}
 }
 
-// Rests matches an autoscaler that works and wants so many replicas.
+// IsStableAt returns a predicate that matches a working HPA with the given desiredReplicas.
 func Rests(replicas int) func(*series.View) bool {
 	return func(v *series.View) bool {
 		condition, _ := active(v)

@@ -1,4 +1,4 @@
-// Package scenariotest is for tests: what holds for the answer key of every scenario.
+// Package scenariotest provides test assertions that the prediction of every scenario must satisfy.
 package scenariotest
 
 import (
@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Empty is what the definitions read from a recording without facts.
+// EmptySeries returns the series that defs produce from an empty recording.
 func Empty(t testing.TB, defs []series.Definition) *series.Set {
 	t.Helper()
 	set, err := series.Read(recordingtest.Of(t, 0), defs)
@@ -22,8 +22,8 @@ func Empty(t testing.TB, defs []series.Definition) *series.Set {
 	return set
 }
 
-// ReadsDefinedSeries: every series that the key uses is defined, and a recording
-// without facts leaves it and each of its claims inconclusive.
+// CheckSeriesDefined checks that p defines every series it uses, and that an empty recording leaves
+// the verdict and every claim inconclusive.
 func ReadsDefinedSeries(t testing.TB, name string, p judge.Prediction) {
 	t.Helper()
 	set := Empty(t, p.Definitions)
@@ -47,7 +47,7 @@ func ReadsDefinedSeries(t testing.TB, name string, p judge.Prediction) {
 	}
 }
 
-// used are the series that claims, guards and chart read.
+// usedSeries returns the names of the series that the claims, guards, measures and chart read.
 func used(p judge.Prediction) []string {
 	out := slices.Clone(p.Chart.Marks)
 	for _, panel := range p.Chart.Panels {
@@ -70,8 +70,8 @@ func used(p judge.Prediction) []string {
 	return out
 }
 
-// HasBasis: every claim has an id of its own, a sentence and what it rests on,
-// and every row of a table fits its head.
+// CheckWellFormed checks that every claim has a unique id, a description and a source reference,
+// and that every table row has as many columns as the header.
 func HasBasis(t testing.TB, name string, p judge.Prediction) {
 	t.Helper()
 	ids := map[string]bool{}

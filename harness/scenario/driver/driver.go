@@ -1,6 +1,5 @@
-// Package driver is what a scenario's script has in its hands: a client whose
-// writes are recorded, the readiness of pods, named steps, and waiting on the
-// very stream that is being recorded.
+// Package driver provides the API that scenario scripts use: a client whose writes are recorded,
+// control over pod readiness, named steps, and functions that wait on the recorded watch stream.
 package driver
 
 import (
@@ -21,51 +20,51 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// VersionLabel marks pod templates, so that every ReplicaSet and pod says
-// which version of the workload it is.
+// VersionLabel is set on pod templates to identify the workload version of every ReplicaSet and
+// pod.
 const VersionLabel = "reckon.dev/version"
 
-// HarnessLabel marks pods that are ours and no part of the workload.
+// HarnessLabel marks Reckon's own helper pods, which are not part of the workload.
 const HarnessLabel = "reckon.dev/harness"
 
-// Stage is made by the engine, one for each run.
+// Driver gives a script access to the cluster and the recorder. The engine creates one for each
+// run.
 type Stage struct {
-	// Client writes as the script; every write becomes a call in the recording.
+	// Client is the script's API client. Each of its writes is recorded as a call.
 	Client client.Client
-	// Kube is the same for libraries that want client-go's own.
+	// Kube is the equivalent of Client for code that needs client-go's typed interface.
 	Kube      clientset.Interface
 	Namespace string
-	// On is what the cluster offers.
+	// Capabilities are the features that the cluster supports.
 	On       cluster.Capabilities
 	Recorder *recorder.Recorder
-	// Readiness is nil where scripts do not decide over it.
+	// Readiness is nil if scripts cannot control pod readiness on this cluster.
 	Readiness *Readiness
-	// Traffic is nil where pods cannot be reached.
+	// Traffic is nil if pods cannot receive requests on this cluster.
 	Traffic Traffic
-	// ControlPlane is nil where the scenario does not need cluster.ScriptedMesh.
+	// ControlPlane is nil unless the scenario needs cluster.ScriptedMesh.
 	ControlPlane ControlPlane
-	// Controller is nil where the scenario does not put other releases in its place.
+	// Controller is nil unless the scenario replaces the controller under test.
 	Controller Controller
-	// Kubernetes is nil where the scenario does not put other releases of it in its place.
+	// Kubernetes is nil unless the scenario replaces the Kubernetes control plane.
 	Kubernetes Kubernetes
-	// Image is that of the program in the workload's pods, where pods are real.
+	// Image is the test application's container image, on clusters with real pods.
 	Image string
 	Clock clock.Clock
-	// Progress says what the script is at, for people who wait.
+	// Progress shows the name of the current step to the user.
 	Progress func(step string)
-	// Versions are those of the components under test, by name.
+	// Versions maps each component under test to its version.
 	Versions map[string]string
 }
 
-// ErrNotReached is recorded when a step's awaited state did not come in time.
-// It is an observation about the components, not a failure of the script.
+// ErrNotReached is recorded when a step times out waiting for a state. It is an observation about
+// the components, not a failure of the script.
 var ErrNotReached = component.ErrNotReached
 
-// Step runs one named step and records its begin and end. It begins when the
-// recorder has received all that was stored before: the watches of two kinds race
-// each other, and a window must not begin with a state that is over. An ErrNotReached is
-// recorded and the script goes on, so that the claims can say what happened
-// instead; any other error ends the script.
+// RunStep runs a named step and records its start and end. It first waits for the recorder to catch
+// up, because watches of different kinds race and a step must not begin with stale state. If do
+// returns ErrNotReached, RunStep records it and returns nil, so that the claims can report what
+// happened instead. Any other error ends the script.
 func (s *Stage) Step(ctx context.Context, name string, do func(ctx context.Context) error) error {
 	if err := s.Recorder.Sync(ctx); err != nil {
 		return fmt.Errorf("before step %s: %w", name, err)
@@ -85,13 +84,13 @@ func (s *Stage) Step(ctx context.Context, name string, do func(ctx context.Conte
 	return nil
 }
 
-// Until waits for a state of an object of the resource; after the limit it
-// returns ErrNotReached with what was awaited.
+// WaitFor waits until an object of the resource satisfies match. After limit it returns
+// ErrNotReached, using what to describe the awaited state.
 func (s *Stage) Until(ctx context.Context, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
 	return s.UntilIn(ctx, s.Namespace, what, resource, limit, match)
 }
 
-// UntilIn is Until in another namespace.
+// WaitForInNamespace is like WaitFor but watches the given namespace.
 func (s *Stage) UntilIn(ctx context.Context, namespace, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ErrNotReached)
 	defer cancel()
@@ -105,13 +104,13 @@ func (s *Stage) UntilIn(ctx context.Context, namespace, what, resource string, l
 	return err
 }
 
-// Still waits until no object of the resource has changed for d, at most for the
-// limit. A write of ours beside one of the controller's own can be lost on it:
-// Rollouts puts the answer to its status patch into its informer, over a newer
-// version that a watch delivered (rollout/controller.go:492, v1.8.2).
+// WaitUnchanged waits, for at most limit, until no object of the resource has changed for d.
+// Scripts use it because a controller can miss a write that races with its own: Argo Rollouts
+// stores the response to its status patch in its informer, overwriting a newer version from the
+// watch (rollout/controller.go:492, v1.8.2).
 func (s *Stage) Still(ctx context.Context, resource string, d, limit time.Duration) error {
 	begin := s.Clock.Now()
-	if err := s.Recorder.Sync(ctx, resource); err != nil { // else our own last write may still be under way
+	if err := s.Recorder.Sync(ctx, resource); err != nil { // the script's last write may not be recorded yet
 		return err
 	}
 	for s.Clock.Since(begin) < limit {
@@ -133,13 +132,13 @@ func (s *Stage) Still(ctx context.Context, resource string, d, limit time.Durati
 	return fmt.Errorf("%s at rest: %w within %s", resource, ErrNotReached, limit)
 }
 
-// silenceLimit is after what time without a sign of life a part is given up. Calls to a
-// machine that is merely busy are answered within seconds.
+// heartbeatTimeout is how long a component may send no heartbeat before it counts as dead. Even a
+// busy machine responds within seconds.
 const silenceLimit = 30 * time.Second
 
-// Quiet lets time pass in which nothing is to happen, until every part that gives signs
-// of life has worked for d of it, but for those that are away: a part that stands still
-// does not do what it was to do. It ends with ErrNotReached when one gives none any more.
+// WaitQuietPeriod waits until every component that sends heartbeats, except those in away, has been
+// alive for d. Time in which a component was stalled does not count, since its inactivity proves
+// nothing. It returns ErrNotReached if a component stops sending heartbeats.
 func (s *Stage) Quiet(ctx context.Context, d time.Duration, away ...string) error {
 	begin := s.Recorder.Now()
 	for left := d; left > 0; {
@@ -161,10 +160,10 @@ func (s *Stage) Quiet(ctx context.Context, d time.Duration, away ...string) erro
 	return nil
 }
 
-// shortest is the least time between two looks.
+// minPollInterval is the minimum time between two heartbeat checks.
 const shortest = 50 * time.Millisecond
 
-// Pass lets d go by, where the delay itself is the condition of the drill.
+// Sleep waits for d or until ctx ends. Use it only where the delay is part of the scenario.
 func (s *Stage) Pass(ctx context.Context, d time.Duration) error {
 	select {
 	case <-s.Clock.After(d):

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// Turns finds the parameters on which hangs whether guards are safe. It asks the model
-// again with one parameter at a time at other values, those that the scenario refuses
-// left out, and those with which more of a script is in vain: what does not happen is not
-// made safe. now is what it predicts as things are.
+// FindDecisiveParams returns the parameter changes that flip a guard between safe and unsafe,
+// compared with the current prediction now. It changes one parameter at a time. It skips invalid
+// values, and values that turn more of the script's moves into no-ops, because skipping a move does
+// not make it safe.
 func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
 	tried := Variants(s.Defaults(), in.Params)
 	found := make([][]judge.Turn, len(tried))
@@ -31,7 +31,7 @@ func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
 	all.Wait()
 	var out []judge.Turn
 	for _, g := range now.Guards {
-		said := map[string]bool{} // one value of a parameter is enough
+		said := map[string]bool{} // report one value per parameter
 		for _, t := range slices.Concat(found...) {
 			if t.Guard == g.ID && !said[t.Param] {
 				said[t.Param] = true
@@ -42,18 +42,18 @@ func Turns(s Scenario, in Input, now judge.Prediction) []judge.Turn {
 	return out
 }
 
-// A Variant is parameters of which one, Name, is Then and was Now.
+// A Variant is a copy of Params in which the parameter Name was changed from OldValue to NewValue.
 type Variant struct {
 	Name, Now, Then string
 	Params          any
 }
 
-// Accepted says whether a scenario takes the parameters.
+// IsValid reports whether s accepts the variant's parameters.
 func (v Variant) Accepted(s Scenario, versions map[string]string) bool {
 	return CheckBounds(v.Params) == nil && s.Check(v.Params, versions) == nil
 }
 
-// turns are the guards whose answer is another one.
+// flippedGuards returns the guards that are safe in only one of the two predictions.
 func (v Variant) turns(now, then []judge.Guard) []judge.Turn {
 	var out []judge.Turn
 	for _, g := range now {
@@ -69,8 +69,8 @@ func (v Variant) turns(now, then []judge.Guard) []judge.Turn {
 	return out
 }
 
-// Variants are parameters with one of them at other values. They leave out what is derived,
-// and what is the question itself, as a script.
+// Variants returns copies of params that each differ in one parameter. It does not vary derived
+// fields, or fields tagged "asked", such as a script, which define what is being tested.
 func Variants(defaults, params any) []Variant {
 	value, usual := reflect.Indirect(reflect.ValueOf(params)), reflect.Indirect(reflect.ValueOf(defaults))
 	var out []Variant
@@ -95,9 +95,9 @@ func Variants(defaults, params any) []Variant {
 	return out
 }
 
-// others are the values that are tried: a list without one of its elements, and of
-// others the default, what stands for a field that nobody sets, every other word, and the
-// neighbours of a number.
+// candidateValues returns the values to try for a field. For a list, these are the list without
+// each element. For other types, they are the default, the "unset" value, the opposite boolean,
+// every enum value, and the adjacent integers.
 func others(f reflect.StructField, now, usual reflect.Value) []reflect.Value {
 	var texts []string
 	unset := f.Tag.Get("unset")
@@ -122,7 +122,7 @@ func others(f reflect.StructField, now, usual reflect.Value) []reflect.Value {
 	return out
 }
 
-// shorter are the lists with one element less, the last one first.
+// withoutEachElement returns copies of list with one element removed, starting with the last.
 func shorter(list reflect.Value) []reflect.Value {
 	var out []reflect.Value
 	for i := list.Len() - 1; i >= 0; i-- {
@@ -132,8 +132,8 @@ func shorter(list reflect.Value) []reflect.Value {
 	return out
 }
 
-// Settings are the parameters that are not at their defaults as NAME=VALUE, each in the
-// shortest form that --set takes.
+// NonDefaultSettings returns NAME=VALUE for each parameter that differs from its default, in the
+// shortest form that --set accepts.
 func Settings(defaults, params any) []string {
 	from, value := reflect.Indirect(reflect.ValueOf(defaults)), reflect.Indirect(reflect.ValueOf(params))
 	var out []string
@@ -146,7 +146,7 @@ func Settings(defaults, params any) []string {
 	return out
 }
 
-// written is a value as --set takes it, in its short form if it has one.
+// formatValue formats v for --set, using its String method if it has one.
 func written(v reflect.Value) string {
 	if short, ok := v.Interface().(fmt.Stringer); ok {
 		return short.String()

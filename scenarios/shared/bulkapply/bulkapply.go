@@ -1,4 +1,4 @@
-// Package bulkapply puts somebody's objects into a cluster whose nodes are simulated.
+// Package bulkapply creates a user's objects in a cluster with simulated nodes.
 package bulkapply
 
 import (
@@ -22,15 +22,16 @@ import (
 
 const pods = "pods"
 
-// Rejected is the component in whose name a run notes what the API server does not take.
+// RejectionLogName is the component name under which objects that the API server rejects are
+// recorded.
 const Rejected = "reckon/rejected"
 
-// Reject notes an object that the API server does not take.
+// RecordRejection records that the API server rejected an object.
 func Reject(st *driver.Stage, o manifest.Object, err error) {
 	st.Recorder.LogLine(Rejected)(fmt.Sprintf("%s (%s): %s", o, o.Place(), strings.Join(strings.Fields(err.Error()), " ")))
 }
 
-// Bare is an object with nothing but its name, which a client overwrites.
+// NewEmptyObject returns an object that has only a type, a namespace and a name.
 func Bare(version, kind, namespace, name string) *unstructured.Unstructured {
 	out := &unstructured.Unstructured{}
 	out.SetAPIVersion(version)
@@ -40,8 +41,8 @@ func Bare(version, kind, namespace, name string) *unstructured.Unstructured {
 	return out
 }
 
-// Create makes the namespaces and the objects, with what their pods need to be admitted and
-// the fleet does not have. What the API server rejects is noted.
+// Create creates the objects, along with any missing namespaces and anything else that their pods
+// need for admission. It records the objects that the API server rejects and continues.
 func Create(ctx context.Context, st *driver.Stage, objects []manifest.Object) error {
 	there := map[string]bool{}
 	for _, o := range objects {
@@ -81,7 +82,7 @@ func madeUp(ref manifest.Reference) *unstructured.Unstructured {
 	version := map[string]string{"ServiceAccount": "v1", "PriorityClass": "scheduling.k8s.io/v1", "RuntimeClass": "node.k8s.io/v1"}[ref.Kind]
 	o := Bare(version, ref.Kind, ref.Namespace, ref.Name)
 	switch ref.Kind {
-	case "PriorityClass": // which must not have pods of the fleet ended for others
+	case "PriorityClass": // the placeholder must not cause preemption
 		o.Object["value"], o.Object["preemptionPolicy"] = int64(0), string(corev1.PreemptNever)
 	case "RuntimeClass":
 		o.Object["handler"] = "simulated"
@@ -96,8 +97,8 @@ func ensure(ctx context.Context, st *driver.Stage, o client.Object) error {
 	return nil
 }
 
-// BindPods binds pods that the scheduler has no node for until the context ends: nodes
-// are simulated and have none of the labels, zones and volumes that a fleet asks for.
+// BindPods binds unschedulable pods to nodes until ctx ends. Simulated nodes do not have the
+// labels, zones and volumes that real manifests require.
 func BindPods(ctx context.Context, st *driver.Stage) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- bind(ctx, st) }()
@@ -131,7 +132,7 @@ func bind(ctx context.Context, st *driver.Stage) error {
 	}
 }
 
-// ended: an error that the end of the script caused is none.
+// ignoreIfStopped returns nil if the script has ended, since that is what caused err.
 func ended(ctx context.Context, err error) error {
 	if ctx.Err() != nil || errors.Is(err, recorder.ErrStopped) {
 		return nil

@@ -14,42 +14,44 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// externalMetrics is what the stub serves, and autoscalers ask for
+// externalMetrics is the stub of the external metrics API
 // (k8s.io/metrics/pkg/apis/external_metrics/v1beta1/types.go:40, v0.37.2).
 var externalMetrics = Stub{
 	Manifest: "workload/externalmetrics.yaml", Kind: schema.GroupVersionKind{Group: "external.metrics.k8s.io", Version: "v1beta1", Kind: "ExternalMetricValue"},
 }
 
-// Names of readings, which are the labels that metrics select them by.
+// Names of the metric objects. HPAs select them by a label with the same value.
 const (
 	ofLoad  = "load"
 	ofPulse = "pulse"
 )
 
-// refresh is how often the counter moves on: more often than the autoscaler looks.
+// heartbeatInterval is how often the heartbeat counter increases. It is shorter than the HPA sync
+// period.
 const refresh = time.Second
 
-// Limit covers the time in which the controller manager learns of a new kind: it asks each
-// 30 s (cmd/kube-controller-manager/app/controllermanager.go:579, v1.37.2).
+// DiscoveryTimeout allows the controller manager to discover a new API, which it tries every 30 s
+// (cmd/kube-controller-manager/app/controllermanager.go:579, v1.37.2).
 const Limit = 75 * time.Second
 
-// perPod is what a pod is to carry, in thousandths as the controller computes; in the
-// autoscalers' manifests it is 1.
+// targetPerPod is the target load per pod in milli-units, which the controller computes in. The HPA
+// manifests specify it as 1.
 const perPod = 1000
 
-// External is a load in percent of what one pod is to carry.
+// ExternalLoad converts a total load, in percent of one pod's target, to the HPA model's external
+// metric.
 func External(percent int) hpa.External {
 	return hpa.External{Total: int64(percent) * perPod / 100, Target: perPod}
 }
 
-// Readings are an external metrics API with a load that the script writes, and a counter
-// by which each look of the autoscaler leaves a trace.
+// ExternalMetricsStub provides two external metrics: a load that the script sets, and a heartbeat
+// counter that makes every HPA sync visible in the HPA's status.
 type Readings struct{ Stage *driver.Stage }
 
-// StepMeter is the step in which the API is made.
+// StepStubMetrics is the name of the step that installs the stub API.
 const StepMeter = "stub the metrics API"
 
-// During serves readings, from a first load on, while a script plays.
+// RunWith installs the stub with an initial load and runs script while the heartbeat is running.
 func (r Readings) During(ctx context.Context, load int, script func(context.Context) error) error {
 	if err := r.Stage.Step(ctx, StepMeter, func(ctx context.Context) error { return r.Serve(ctx, load) }); err != nil {
 		return err
@@ -62,7 +64,7 @@ func (r Readings) During(ctx context.Context, load int, script func(context.Cont
 	return script(ctx)
 }
 
-// Serve makes the API with the first load, in percent of what one pod is to carry.
+// Install creates the API and its metrics. The initial load is in percent of one pod's target.
 func (r Readings) Serve(ctx context.Context, load int) error {
 	if err := externalMetrics.Serve(ctx, r.Stage); err != nil {
 		return err
@@ -78,12 +80,12 @@ func (r Readings) Serve(ctx context.Context, load int) error {
 	return nil
 }
 
-// Load writes another load.
+// SetLoad sets the total load, in percent of one pod's target.
 func (r Readings) Load(ctx context.Context, percent int) error {
 	return r.write(ctx, ofLoad, thousandths(percent))
 }
 
-// Beat moves the counter on until the context ends.
+// RunHeartbeat increments the heartbeat counter until ctx ends.
 func (r Readings) Beat(ctx context.Context) error {
 	for n := 1; ; n++ {
 		select {
@@ -102,7 +104,7 @@ func (r Readings) fill(object map[string]any, value string) {
 	object["timestamp"], object["value"] = r.Stage.Clock.Now().UTC().Format(time.RFC3339), value
 }
 
-// thousandths is a load in percent as a quantity.
+// milliQuantity formats a load in percent as a Kubernetes quantity, such as "1500m".
 func thousandths(percent int) string { return fmt.Sprintf("%dm", External(percent).Total) }
 
 func (r Readings) write(ctx context.Context, name, value string) error {
@@ -114,12 +116,14 @@ func (r Readings) write(ctx context.Context, name, value string) error {
 	return nil
 }
 
-// Counted is the counter as an autoscaler of external metrics read it.
+// HeartbeatValue returns the value of an HPA's current metric, and whether that metric is the
+// heartbeat.
 func Counted(m series.CurrentMetric) (string, bool) {
 	return m.External.Current.Value, m.External.Metric.Selector.MatchLabels["of"] == ofPulse
 }
 
-// Carried is the load of a pod as it computed it.
+// AverageLoadValue returns the per-pod average of an HPA's current metric, and whether that metric
+// is the load.
 func Carried(m series.CurrentMetric) (string, bool) {
 	return m.External.Current.AverageValue, m.External.Metric.Selector.MatchLabels["of"] == ofLoad
 }

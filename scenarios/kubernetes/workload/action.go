@@ -2,10 +2,10 @@ package workload
 
 import "context"
 
-// Act is a part of a script.
+// An Action is one part of a script.
 type Act func(ctx context.Context) error
 
-// InOrder does one act after the other.
+// RunInOrder runs the actions in order and stops at the first error.
 func InOrder(ctx context.Context, acts ...Act) error {
 	for _, act := range acts {
 		if err := act(ctx); err != nil {
@@ -15,7 +15,7 @@ func InOrder(ctx context.Context, acts ...Act) error {
 	return nil
 }
 
-// Step makes an act that is a named step.
+// Step wraps do in a named, recorded step.
 func (s *Script) Step(name string, do Act) Act {
 	return func(ctx context.Context) error { return s.Stage.Step(ctx, name, do) }
 }

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Worded is a check that says its values in words, for people: "yes" for 1. What
-// is compared stays the value.
+// FormattedCheck wraps a check and formats its values for display, such as "yes" for 1. The
+// comparison is unchanged.
 type Worded struct {
 	judge.Check
 	Words func(value string) string
@@ -19,7 +19,7 @@ func (w Worded) Predicted() string { return w.say(w.Check.Predicted()) }
 
 func (w Worded) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := w.Check.Eval(set)
-	if f.Status == judge.Held || f.Status == judge.Broken { // else there is no value
+	if f.Status == judge.Held || f.Status == judge.Broken { // other statuses have no observed value
 		f.Observed = w.say(f.Observed)
 	}
 	return f, err
@@ -27,7 +27,7 @@ func (w Worded) Eval(set *series.Set) (judge.Finding, error) {
 
 const arrow = " → "
 
-// say puts each value of a sequence into words.
+// formatSequence formats each value of an arrow-separated sequence.
 func (w Worded) say(text string) string {
 	values := strings.Split(text, arrow)
 	for i, v := range values {
@@ -36,7 +36,7 @@ func (w Worded) say(text string) string {
 	return strings.Join(values, arrow)
 }
 
-// Instead are the words for 0 and 1.
+// FormatBool returns a formatter that prints zero for 0 and one for 1.
 func Instead(zero, one string) func(value string) string {
 	return func(value string) string {
 		switch value {
@@ -49,10 +49,10 @@ func Instead(zero, one string) func(value string) string {
 	}
 }
 
-// YesNo are the words for what is so or not.
+// FormatYesNo prints "no" for 0 and "yes" for 1.
 var YesNo = Instead("no", "yes")
 
-// In puts a unit behind a number: "1 pod", "2 pods".
+// FormatWithUnit returns a formatter that appends a unit to a number: "1 pod", "2 pods".
 func In(units string) func(value string) string {
 	return func(value string) string {
 		if value == "1" {
@@ -62,8 +62,8 @@ func In(units string) func(value string) string {
 	}
 }
 
-// Stays are the words for a judge.Always: how it is called that the condition
-// holds, and with %s for the value, what else there was.
+// FormatAlways returns a formatter for a judge.Always check. It prints words if the condition held,
+// and otherwise inserts the value into the format string.
 func Stays(words, otherwise string) func(value string) string {
 	return func(value string) string {
 		if strings.HasPrefix(value, "always") {

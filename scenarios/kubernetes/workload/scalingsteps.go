@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Moves is the claim that every change of a ReplicaSet's size is one that the
-// Deployment controller makes, from a state that it can have seen.
+// ScalingStepsClaim claims that every change to a ReplicaSet's size is one that the Deployment
+// controller would make, given a state that it could have observed.
 func (k Key) Moves(window series.Window, least int) judge.Claim {
 	of := []string{Replicas, Template}
 	for _, v := range k.Versions {
@@ -33,16 +33,16 @@ func (k Key) Moves(window series.Window, least int) judge.Claim {
 	}
 }
 
-// walk feeds joint states to the model's checker.
+// scalingChecker feeds the recorded states to the Deployment model's checker.
 type walk struct {
 	spec     deployment.Spec
 	versions []string
-	running  bool // the states end with the running pods of each version
+	running  bool // each state ends with the running pod count of each version
 	checker  *deployment.Checker
 	last     []series.Value
 }
 
-// Positions of one version's values in a state, after replicas and template.
+// Offsets of one version's values within a state. They follow replicas and template.
 const (
 	atSets = iota
 	atWanted
@@ -104,7 +104,7 @@ func values(state []series.Value, version int) []series.Value {
 	return state[from : from+perVersion]
 }
 
-// set is the ReplicaSet of a version. Versions are in the order of their creation.
+// replicaSet extracts a version's ReplicaSet from state. Versions are indexed in creation order.
 func (w *walk) set(state []series.Value, version int) deployment.ReplicaSet {
 	v := values(state, version)
 	return deployment.ReplicaSet{
