@@ -15,7 +15,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// What a manifest has of spec.replicas.
+// Values of the "field" parameter, which specifies whether the manifest keeps, never had, or drops
+// spec.replicas.
 const (
 	ReplicasKept    = "kept"
 	ReplicasAbsent  = "absent"
@@ -47,7 +48,7 @@ func (ApplyScenario) Needs(any) cluster.Capabilities {
 
 func (ApplyScenario) Components(cluster.Capabilities) []string { return nil }
 
-// Exclusive: the definition that stands in for the metrics API is cluster-wide.
+// Exclusive returns true, because the CRD that stubs the metrics API is cluster-wide.
 func (ApplyScenario) Exclusive(any) bool { return true }
 
 func (ApplyScenario) Defaults() any {
@@ -68,14 +69,14 @@ func (ApplyScenario) Expected(params any) time.Duration {
 	return 15*time.Second + time.Duration(len(p.sizes(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
 }
 
-// deployment is the one that the apply meets.
+// deployment returns the Deployment as it is before the apply.
 func (p *ApplyParams) deployment() workload.Deployment {
 	d := workload.DefaultDeployment(p.MaxReplicas)
 	d.OwnDeployment = p.OwnDeployment
 	return d
 }
 
-// Script lets the autoscaler come to rest, applies v2, and waits until all replicas are back.
+// Script waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
 func (s ApplyScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*ApplyParams)
 	w := workload.Script{Deployment: p.deployment(), Stage: st}
@@ -111,8 +112,8 @@ func (p *ApplyParams) autoscale(ctx context.Context, st *driver.Stage) error {
 	return st.Until(ctx, "an autoscaler at rest", autoscaling.Autoscalers, autoscaling.Limit, autoscaling.Rests(p.MaxReplicas))
 }
 
-// patch is what the three-way merge of kubectl apply and of Helm sends: what the manifest has
-// otherwise than the object, and null for what only the manifest before had.
+// patch returns what the three-way merge of kubectl apply or Helm would send: the fields that
+// differ from the live object, and null for fields that only the previous manifest had.
 func (p *ApplyParams) patch() string {
 	replicas := map[string]string{ReplicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas), ReplicasRemoved: `"replicas":null,`}[p.Field]
 	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, driver.VersionLabel, workload.V2)

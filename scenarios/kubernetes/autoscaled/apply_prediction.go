@@ -11,30 +11,32 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Overload is the guard, and its series; usualOverload its limit, as for Rollouts.
+// OverloadGuard names the guard on load per pod, and its series. Its default limit is the same as
+// for Rollouts.
 const (
 	Overload      = "overload"
 	usualOverload = 1.5
 )
 
-// Guards says what the guard limits.
+// Guards describes the overload guard.
 func (ApplyScenario) Guards() map[string]string {
 	return map[string]string{Overload: "load on each pod that is wanted, in units of what it is to carry; by default 1.5"}
 }
 
-// sizes are the values of spec.replicas, which the API server sets to 1 where it is missing.
+// replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
+// server defaults it to 1.
 func (p *ApplyParams) sizes(rules hpa.Rules) []int {
 	a := rules.New(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
 	a.Current = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.Field]
 	out := []int{p.MaxReplicas, a.Current}
-	for a.Current != p.MaxReplicas { // which it remembers to have proposed
+	for a.Current != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
 		a = a.SyncExternal(autoscaling.External(100*p.MaxReplicas), a.Current)
 		out = append(out, a.Current)
 	}
 	return slices.Compact(out)
 }
 
-// Predict takes the sizes from the autoscaler's model.
+// Predict derives the replica counts from the HPA model.
 func (s ApplyScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*ApplyParams)
 	if err := s.Check(p, nil); err != nil {

@@ -41,7 +41,7 @@ func (UpdateScenario) Needs(any) cluster.Capabilities {
 
 func (UpdateScenario) Components(cluster.Capabilities) []string { return nil }
 
-// Exclusive: the definition that stands in for the metrics API is cluster-wide.
+// Exclusive returns true, because the CRD that stubs the metrics API is cluster-wide.
 func (UpdateScenario) Exclusive(any) bool { return true }
 
 func (UpdateScenario) Defaults() any {
@@ -74,10 +74,10 @@ func (s UpdateScenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// newest are the rules where the version does not matter.
+// newestRules are used where the Kubernetes version does not matter.
 var newest, _ = hpa.RulesFor("newest")
 
-// Expected is that of the sizes on the newest rules.
+// ExpectedDuration estimates the run time from the replica counts that the newest rules predict.
 func (UpdateScenario) Expected(params any) time.Duration {
 	p := params.(*UpdateParams)
 	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
@@ -85,7 +85,7 @@ func (UpdateScenario) Expected(params any) time.Duration {
 	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod + time.Duration(p.waves(sizes.during.Greatest()))*each + p.Quiet.Std()
 }
 
-// waves is how often new pods have to become available, one lot after the other.
+// batchCount returns how many successive batches of new pods the update needs.
 func (p *UpdateParams) waves(replicas int) int {
 	d := p.at(replicas)
 	least, most := d.Fences()
@@ -93,7 +93,7 @@ func (p *UpdateParams) waves(replicas int) int {
 	return (replicas + lot - 1) / lot
 }
 
-// at is the Deployment at another size.
+// withReplicas returns the Deployment's parameters with a different replica count.
 func (p *UpdateParams) at(replicas int) workload.Deployment {
 	d := p.Deployment
 	d.Replicas = replicas

@@ -7,12 +7,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// walk follows spec.replicas, the pods that run and those that do not run yet. A sync
-// reads the pods first and writes the size later, so that a size may rest on any
-// state since the one before it.
+// rescaleChecker checks each change of spec.replicas against the running and pending pod counts. A
+// sync reads the pods before it writes the size, so the size may be based on any state since the
+// previous change.
 type walk struct {
 	autoscaler hpa.Autoscaler
-	seen       map[[2]int]bool // running and pending pods since the last change of the size
+	seen       map[[2]int]bool // running and pending counts since the last change
 }
 
 func (w *walk) next(state []series.Value) error {

@@ -14,21 +14,22 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// refresh is how often the counters move on: more often than the autoscaler looks.
+// heartbeatInterval is how often the heartbeat counters increase. It is shorter than the HPA sync
+// period.
 const refresh = 2 * time.Second
 
-// meter writes what every pod uses, as a metrics server does for pods that run,
-// whether or not they are ready.
+// podMetricsWriter writes a PodMetrics object for every running pod, ready or not, as
+// metrics-server does.
 type meter struct {
 	st    *driver.Stage
-	usage int // Mi
+	usage int // memory per pod, in Mi
 	pulse int
 
 	mu       sync.Mutex
-	measured map[string]bool // pods that have an object
+	measured map[string]bool // pods that have a PodMetrics object
 }
 
-// run keeps the objects in line with the pods until the context ends.
+// run keeps the PodMetrics objects in sync with the pods until ctx ends.
 func (m *meter) run(ctx context.Context) error {
 	list, changed, err := driver.InformerPods{Client: m.st.Kube, Namespace: m.st.Namespace}.Pods(ctx)
 	if err != nil {
@@ -52,7 +53,7 @@ func (m *meter) run(ctx context.Context) error {
 	}
 }
 
-// follow adds objects for new pods and takes away those of pods that are gone.
+// syncObjects creates metrics for new pods and deletes those of pods that are gone.
 func (m *meter) follow(ctx context.Context, pods []*corev1.Pod) error {
 	gone := m.names()
 	for _, pod := range pods {
@@ -74,7 +75,7 @@ func (m *meter) follow(ctx context.Context, pods []*corev1.Pod) error {
 	return nil
 }
 
-// advance moves every counter on.
+// incrementHeartbeat increments the heartbeat counter of every pod.
 func (m *meter) advance(ctx context.Context, pods []*corev1.Pod) error {
 	m.pulse++
 	for _, pod := range pods {
@@ -88,12 +89,12 @@ func (m *meter) advance(ctx context.Context, pods []*corev1.Pod) error {
 	return nil
 }
 
-// object is what the metrics API says of a pod.
+// object returns the PodMetrics object for a pod.
 func (m *meter) object(pod *corev1.Pod) *unstructured.Unstructured {
 	return autoscaling.PodReading(pod, m.st.Clock.Now(), map[string]any{memory: fmt.Sprintf("%dMi", m.usage), pulse: fmt.Sprint(m.pulse)})
 }
 
-// waitFor waits until so many pods have a reading.
+// waitFor waits until the given number of pods have metrics.
 func (m *meter) waitFor(ctx context.Context, pods int) error {
 	for len(m.names()) < pods {
 		if err := m.st.Pass(ctx, 50*time.Millisecond); err != nil {

@@ -15,16 +15,16 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Windows of the claims: the whole drilled part, and the update alone.
+// ClaimWindow runs from the update through the quiet period. UpdateWindow covers only the update.
 var (
 	Drilled = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 	Update  = series.Window{From: workload.StepUpdate, To: workload.StepSettle}
 )
 
-// stub is a caveat of every report.
+// stubNote is a caveat that every report of this scenario shows.
 const stub = "the resource metrics API is a stub: the script writes a PodMetrics object for each pod that runs, and a custom resource definition serves them; there is no metrics-server and no kubelet"
 
-// key is what the claims are made from.
+// updateClaimBuilder builds the claims of the autoscaled-update scenario.
 type key struct {
 	*UpdateParams
 	sizes
@@ -32,8 +32,7 @@ type key struct {
 	autoscaling.Key
 }
 
-// Predict takes the sizes from the autoscaler's model, and what the Deployment makes
-// of them from the Deployment's.
+// Predict derives the replica counts from the HPA model, and the rollout from the Deployment model.
 func (UpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*UpdateParams)
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
@@ -57,7 +56,7 @@ func (UpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// replicas: which sizes the autoscaler chooses, and no others.
+// replicaClaims claims which replica counts the HPA chooses before and during the update.
 func (k key) replicas() []judge.Claim {
 	autoscale := series.Window{From: StepAutoscale, To: StepAutoscale}
 	out := []judge.Claim{{
@@ -91,7 +90,7 @@ func (k key) replicas() []judge.Claim {
 	})
 }
 
-// sizesOf are the sizes of the Deployment along a path, in order.
+// formatSizes formats the Deployment's successive replica counts.
 func sizesOf(states [][]series.Value) string {
 	var out []string
 	for _, s := range states {
@@ -100,7 +99,7 @@ func sizesOf(states [][]series.Value) string {
 	return strings.Join(slices.Compact(out), " → ")
 }
 
-// climb: the surge's pods are taken for load.
+// scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.
 func (k key) climb(why []string) judge.Claim {
 	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more", Basis: why, Check: k.reached(workload.Replicas)}
 	if k.known() {
@@ -113,7 +112,7 @@ func (k key) reached(of string) judge.Bound {
 	return judge.Bound{Of: of, Extreme: judge.Greatest, Low: float64(k.certain), High: float64(k.during.Greatest()), Unit: "pods", Window: Drilled}
 }
 
-// witnesses: the autoscaler worked all the time.
+// livenessClaims claims that the HPA kept working throughout the update.
 func (k key) witnesses() []judge.Claim {
 	return []judge.Claim{
 		k.Works(Drilled),
@@ -122,15 +121,15 @@ func (k key) witnesses() []judge.Claim {
 	}
 }
 
-// usageMi is what each pod uses, in Mi.
+// usageMi converts a percentage of the HPA's target to memory per pod, in Mi.
 func usageMi(percent int) int { return percent * targetMi / 100 }
 
-// looks is how many syncs the update is seen by at least.
+// minSyncs returns the minimum number of HPA syncs during the update.
 func (k key) looks() int {
 	return autoscaling.Syncs(time.Duration(k.waves(k.rest.Current)) * k.Startup.Std())
 }
 
-// pods: what the Deployment does is inside its own fences, at whatever size it has.
+// podClaims claims that the Deployment respects maxSurge and maxUnavailable at every replica count.
 func (k key) pods() []judge.Claim {
 	d := k.deployment
 	least, _ := d.Deployment.Fences()
@@ -146,10 +145,10 @@ func (k key) pods() []judge.Claim {
 	)
 }
 
-// ExcessGuard limits what an update adds.
+// ExcessGuard names the guard on replicas that the HPA adds because of the update.
 const ExcessGuard = "excess"
 
-// Guards says what the guard limits.
+// Guards describes the guard on excess replicas.
 func (UpdateScenario) Guards() map[string]string {
 	return map[string]string{ExcessGuard: "replicas that the update adds though no pod uses more; by default none"}
 }
@@ -175,7 +174,7 @@ func (k key) lines() []judge.Line {
 	return []judge.Line{replicas, {Series: autoscaling.Desired, Label: "wanted by the autoscaler"}, {Series: Running, Label: "pods that run"}}
 }
 
-// table is what one sync makes of each number of pods that an update can have.
+// table shows the result of one HPA sync for each pod count that can occur during the update.
 func (k key) table() judge.Table {
 	least, most := k.deployment.Deployment.Fences()
 	t := judge.Table{

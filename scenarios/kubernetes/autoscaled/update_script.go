@@ -11,13 +11,13 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Steps of this scenario alone.
+// Step names of the autoscaled-update scenario.
 const (
 	StepMeter     = "stub the metrics API"
 	StepAutoscale = "autoscale"
 )
 
-// Script deploys v1, gives it an autoscaler, lets that come to rest, and updates to v2.
+// Script deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
 func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*UpdateParams)
 	w := workload.Script{Deployment: p.Deployment, Stage: st}
@@ -52,8 +52,8 @@ func (s UpdateScenario) Script(ctx context.Context, params any, st *driver.Stage
 	)
 }
 
-// autoscale makes the autoscaler, when every pod has a reading, and waits until it
-// has come to rest at the size that is predicted for it.
+// createHPA creates the HPA once every pod has metrics, and waits until it has stabilized at the
+// predicted replica count.
 func (p *UpdateParams) autoscale(ctx context.Context, w *workload.Script, m *meter) error {
 	if err := m.waitFor(ctx, p.Replicas); err != nil {
 		return err

@@ -6,15 +6,15 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Series of this scenario, beside those of the Deployment and of the autoscaler.
+// Names of the autoscaled-update series, in addition to those of the Deployment and the HPA.
 const (
-	Reading = "reading" // the average that it last computed
-	Running = "running" // pods that run and are not being deleted
-	Pending = "pending" // pods that do not run yet
-	Excess  = "excess"  // replicas above those before the update
+	Reading = "reading" // average memory per pod, as the HPA last computed it
+	Running = "running" // pods that are running and not terminating
+	Pending = "pending" // pods that are not running yet
+	Excess  = "excess"  // replicas above the count before the update
 )
 
-// Resources of the autoscaler's metrics, in their order.
+// Resource names of the HPA's metrics, in the order of its spec.
 const (
 	memory = "memory"
 	pulse  = "reckon.dev/pulse"
@@ -31,7 +31,7 @@ func definitions(before int) []series.Definition {
 	)
 }
 
-// average is the reading of a resource.
+// average returns a function that extracts a resource's average value from an HPA metric.
 func average(resource string) func(series.CurrentMetric) (string, bool) {
 	return func(m series.CurrentMetric) (string, bool) {
 		return m.Resource.Current.AverageValue, m.Resource.Name == resource

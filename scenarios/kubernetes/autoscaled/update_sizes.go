@@ -5,19 +5,19 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// The target, as in manifests/workload/autoscaler.yaml, and what the controller
-// makes of it: it computes in thousandths.
+// targetMi is the HPA's target, as in manifests/workload/autoscaler.yaml. milli converts Mi to
+// millibytes, which the controller computes in.
 const (
 	targetMi = 100
 	milli    = 1000 << 20
 )
 
-// sizes are what the model says of spec.replicas.
+// predictedSizes holds the model's predictions for spec.replicas.
 type sizes struct {
-	before  []int          // from the autoscaler's creation to rest, no update being under way
-	rest    hpa.Autoscaler // at its last
-	during  hpa.Envelope   // what an update can make of it
-	certain int            // what it makes of it at least
+	before  []int          // values from the HPA's creation until it stabilizes
+	rest    hpa.Autoscaler // the stabilized HPA, before the update
+	during  hpa.Envelope   // values that are possible during the update
+	certain int            // the value that the update reaches at least
 }
 
 func (p *UpdateParams) sizes(rules hpa.Rules) sizes {
@@ -30,13 +30,13 @@ func (p *UpdateParams) sizes(rules hpa.Rules) sizes {
 	return s
 }
 
-// most is the most pods at a size while it is updated.
+// maxPods returns replicas + maxSurge for the given replica count.
 func (p *UpdateParams) most(replicas int) int {
 	_, most := p.at(replicas).Fences()
 	return most
 }
 
-// known says whether the order of all sizes is certain, to the last.
+// isDeterministic reports whether the whole sequence of replica counts is certain.
 func (s sizes) known() bool {
 	return s.during.Constant() || s.during.Unique && s.certain == s.during.Greatest()
 }

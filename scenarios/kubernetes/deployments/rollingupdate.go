@@ -10,14 +10,14 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// What happens while the update is under way.
+// Values of the "meanwhile" parameter, which selects a second change during the update.
 const (
 	MeanwhileNothing  = "nothing"
 	MeanwhileScale    = "scale"
 	MeanwhileRollover = "rollover"
 )
 
-// How the new pods become ready.
+// Values of the "readiness" parameter, which selects how new pods become ready.
 const (
 	ReadinessStartup  = "start-up"
 	ReadinessOneByOne = "one-by-one"
@@ -49,7 +49,7 @@ func (RollingUpdateScenario) Summary() string {
 	return "change a Deployment's template: how few pods are available, how many exist, in which order?"
 }
 
-// Needs a script's hand on readiness where the update is held, or goes on pod by pod.
+// Needs requires scripted readiness if the update is held partway or pods become ready one by one.
 func (RollingUpdateScenario) Needs(params any) cluster.Capabilities {
 	if p := params.(*RollingUpdateParams); p.Meanwhile != MeanwhileNothing || p.Readiness != ReadinessStartup {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
@@ -84,13 +84,13 @@ func (RollingUpdateScenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// Exclusive says so for large Deployments.
+// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (RollingUpdateScenario) Exclusive(params any) bool {
 	p := params.(*RollingUpdateParams)
 	return workload.Crowd(p.biggest())
 }
 
-// MostPods is the upper fence; no surge is larger than the new version.
+// MaxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.
 func (RollingUpdateScenario) MostPods(params any) int {
 	p := params.(*RollingUpdateParams)
 	_, most := p.Fences()

@@ -12,14 +12,14 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Drilled is the part of the run that claims speak of.
+// UpdateWindow is the part of a run that the claims cover: from the update to the quiet period.
 var Drilled = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 
-// tabulated are the sizes of the fence table: those of the first seed document,
-// which end where a default update begins to cost a pod.
+// tableSizes are the replica counts shown in the table of pod bounds. From 4 replicas on, a default
+// update makes a pod unavailable.
 var tabulated = []int{1, 2, 3, 4, 10}
 
-// Predict explores all rollouts of the model and plays one.
+// Predict explores all rollouts that the model allows and simulates one of them for the report.
 func (RollingUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*RollingUpdateParams)
 	k := workload.NewKey(p.Deployment, in, p.versions()...)
@@ -43,7 +43,7 @@ func (RollingUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error
 	}
 	out.Claims = append(out.Claims, k.Moves(Drilled, min(1, p.Replicas)))
 	out.Claims = append(out.Claims, k.PodsFollow(Drilled)...)
-	if p.RevisionHistoryLimit >= len(p.versions()) { // else the oldest are cleaned up
+	if p.RevisionHistoryLimit >= len(p.versions()) { // otherwise the oldest ReplicaSets are cleaned up
 		out.Claims = append(out.Claims, k.Numbered(Drilled, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
 	}
 	out.Claims = append(out.Claims, p.order(k)...)
@@ -71,7 +71,7 @@ func (p *RollingUpdateParams) versions() []string {
 	return []string{workload.V1, workload.V2}
 }
 
-// moves are what the script does, for the model.
+// moves returns the script's actions as moves for the model.
 func (p *RollingUpdateParams) moves() []deployment.Move {
 	switch p.Meanwhile {
 	case MeanwhileScale:
@@ -82,8 +82,8 @@ func (p *RollingUpdateParams) moves() []deployment.Move {
 	return []deployment.Move{deployment.DeployAt(workload.V2)}
 }
 
-// fences over the whole run: after a scaling the fences are others, and pods
-// that are missing then were never there.
+// overallPodBounds returns pod bounds that hold for the whole run. If the script scales the
+// Deployment, they cover both sizes, because pods that were never created do not count as lost.
 func (p *RollingUpdateParams) fences() (least, most int) {
 	least, most = p.Fences()
 	if p.Meanwhile == MeanwhileScale {
@@ -95,7 +95,7 @@ func (p *RollingUpdateParams) fences() (least, most int) {
 	return least, most
 }
 
-// biggest is the greatest number of replicas.
+// maxReplicas returns the largest replica count of the run.
 func (p *RollingUpdateParams) biggest() int {
 	if p.Meanwhile == MeanwhileScale {
 		return max(p.Replicas, p.ScaleTo)
@@ -103,7 +103,7 @@ func (p *RollingUpdateParams) biggest() int {
 	return p.Replicas
 }
 
-// order is claimed where the model allows one order only.
+// orderClaims claims the sequence of ReplicaSet sizes if the model allows only one.
 func (p *RollingUpdateParams) order(k workload.Key) []judge.Claim {
 	if p.Meanwhile != MeanwhileNothing {
 		return nil
@@ -117,8 +117,8 @@ func (p *RollingUpdateParams) order(k workload.Key) []judge.Claim {
 	return k.Sequences(envelope.Orders, Drilled)
 }
 
-// held are the exact sizes at which a held update comes to rest, and to which a
-// scaling divides the pods.
+// heldSizeClaims claims the exact ReplicaSet sizes while the update is held, and after proportional
+// scaling.
 func (p *RollingUpdateParams) held(k workload.Key) []judge.Claim {
 	if p.Meanwhile == MeanwhileNothing {
 		return nil
@@ -130,11 +130,12 @@ func (p *RollingUpdateParams) held(k workload.Key) []judge.Claim {
 	return out
 }
 
-// rest are the sizes after the first moves, at the end of a step.
+// sizeClaimsAfter claims the ReplicaSet sizes at the end of a step, after the given number of
+// moves.
 func (p *RollingUpdateParams) rest(k workload.Key, id, step string, moves int) []judge.Claim {
 	trace, err := deployment.Play(p.Spec(), p.moves()[:moves]...)
 	if err != nil {
-		return nil // Predict has said so: the moves are a part of those it played
+		return nil // unreachable: Predict has already simulated these moves
 	}
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {

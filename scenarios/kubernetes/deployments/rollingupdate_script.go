@@ -8,14 +8,15 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of this scenario alone.
+// Step names of the rolling-update scenario.
 const (
 	StepHold     = "hold"
 	StepScale    = "scale"
 	StepRollover = "update to v3"
 )
 
-// Script deploys v1, changes to v2, does what is asked meanwhile and waits for the end.
+// Script deploys v1, updates to v2, makes the optional second change, and waits for the rollout to
+// finish.
 func (s RollingUpdateScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*RollingUpdateParams)
 	w := workload.Script{Deployment: p.Deployment, Stage: st, App: p.App(p.Deployment, p.Startup.Std())}
@@ -58,7 +59,7 @@ func (s RollingUpdateScenario) Script(ctx context.Context, params any, st *drive
 	return workload.InOrder(ctx, acts...)
 }
 
-// serving is without requests where no pod is that could answer them.
+// serving returns the request parameters, with requests disabled if there are no pods.
 func (p *RollingUpdateParams) serving() workload.Serving {
 	out := p.Serving
 	if p.Replicas == 0 {
@@ -67,7 +68,7 @@ func (p *RollingUpdateParams) serving() workload.Serving {
 	return out
 }
 
-// last is the version that the Deployment ends with.
+// finalVersion returns the Deployment's version at the end of the run.
 func (p *RollingUpdateParams) last() string {
 	if p.Meanwhile == MeanwhileRollover {
 		return workload.V3

@@ -67,7 +67,7 @@ func (ScalingScenario) Check(params any, _ map[string]string) error {
 	return p.Deployment.Check()
 }
 
-// Exclusive says so for large Deployments.
+// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (ScalingScenario) Exclusive(params any) bool {
 	p := params.(*ScalingParams)
 	return workload.Crowd(append([]int{p.Replicas}, p.Sizes...)...)
@@ -104,7 +104,7 @@ func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Stag
 // ScalingStepName names the i-th scaling.
 func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
 
-// Predict: with one active ReplicaSet a scaling is one write.
+// Predict expects one write per scaling, because there is only one active ReplicaSet.
 func (ScalingScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*ScalingParams)
 	k := workload.NewKey(p.Deployment, in, workload.V1)

@@ -29,7 +29,7 @@ func (SingleReplicaRestartScenario) Summary() string {
 	return "restart a Deployment of one pod: is there an instant without an available pod, and for how long?"
 }
 
-// Needs a script's hand on readiness only for what no program does by itself.
+// Needs requires scripted readiness only for flapping, which the test application cannot do.
 func (SingleReplicaRestartScenario) Needs(params any) cluster.Capabilities {
 	if params.(*SingleReplicaRestartParams).Flap {
 		return cluster.Capabilities{cluster.ScriptedReadiness}
@@ -49,7 +49,7 @@ func (SingleReplicaRestartScenario) Defaults() any {
 	return &SingleReplicaRestartParams{Deployment: workload.DefaultDeployment(1), Startup: scenario.Duration(2 * time.Second), Quiet: workload.Quiet, Serving: workload.DefaultServing()}
 }
 
-// flapTime is how long a flapping pod is ready, and then is not.
+// flapTime is how long a flapping pod stays ready, and then how long it stays unready.
 const flapTime = time.Second
 
 func (SingleReplicaRestartScenario) Check(params any, _ map[string]string) error {

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Predict explores all rollouts of one pod; there is one order only, or none
-// that matters.
+// Predict explores all rollouts of a single pod. If the model allows more than one order, the
+// differences do not affect availability.
 func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*SingleReplicaRestartParams)
 	k := workload.NewKey(p.Deployment, in, workload.V1, workload.V2)
@@ -32,7 +32,7 @@ func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction
 	out.Claims = append(out.Claims, p.availability(k, least, in.On)...)
 	out.Claims = append(out.Claims, k.Moves(Drilled, 1))
 	out.Claims = append(out.Claims, k.PodsFollow(Drilled)...)
-	if p.RevisionHistoryLimit >= 2 { // else the old one is cleaned up
+	if p.RevisionHistoryLimit >= 2 { // otherwise the old ReplicaSet is cleaned up
 		out.Claims = append(out.Claims, k.Numbered(Drilled, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
 	}
 	if envelope.Enumerated && envelope.Unique {
@@ -73,7 +73,8 @@ func outageGuard(k workload.Key, limits map[string]float64, least int) judge.Gua
 	}
 }
 
-// availability is the floor where there is one; else how long the outage lasts.
+// availabilityClaims claims the minimum availability or, if that is zero, the duration of the
+// outage.
 func (p *SingleReplicaRestartParams) availability(k workload.Key, least int, on cluster.Capabilities) []judge.Claim {
 	if least > 0 {
 		return append(k.Floor(least, Drilled), k.OldGoesLast(Drilled))
@@ -81,9 +82,8 @@ func (p *SingleReplicaRestartParams) availability(k workload.Key, least int, on 
 	return []judge.Claim{k.NoneReady(Drilled), p.outage(k, on)}
 }
 
-// outage: from the instant at which no pod is ready until one is again. The new
-// pod is made only after the old one was given up, and with Recreate after it
-// has ended.
+// outageClaim bounds the time without a ready pod. The new pod is created only after the old one is
+// deleted or, with Recreate, after it has exited.
 func (p *SingleReplicaRestartParams) outage(k workload.Key, on cluster.Capabilities) judge.Claim {
 	low := p.Startup.Std()
 	if p.Strategy == workload.Recreate {
@@ -99,7 +99,7 @@ func (p *SingleReplicaRestartParams) outage(k workload.Key, on cluster.Capabilit
 	return k.Outage(low, high, Drilled)
 }
 
-// lingerGrain: how late a simulated pod that lingers may be gone.
+// lingerTolerance returns how much later than configured a lingering simulated pod may disappear.
 func lingerGrain(linger time.Duration) time.Duration {
 	if linger == 0 {
 		return 0
@@ -107,8 +107,8 @@ func lingerGrain(linger time.Duration) time.Duration {
 	return time.Second
 }
 
-// flapping: readiness that was lost counts for nothing. Until the pod has been
-// ready for minReadySeconds at a stretch it is not available and the old one stays.
+// flappingClaims claims that losing readiness restarts minReadySeconds: the pod is not available
+// until it has been ready for that long without interruption.
 func (p *SingleReplicaRestartParams) flapping(k workload.Key) []judge.Claim {
 	bounds := k.Rules.AvailableBounds(p.MinReadySeconds)
 	flap := series.Window{From: StepFlap, To: StepFlap}

@@ -10,13 +10,13 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of this scenario alone.
+// Step names of the single-replica-restart scenario.
 const (
 	StepFlap   = "readiness flaps"
 	StepSteady = "ready for good"
 )
 
-// Script deploys one pod, restarts the Deployment and waits for the end.
+// Script deploys one pod, restarts the Deployment and waits for the rollout to finish.
 func (s SingleReplicaRestartScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*SingleReplicaRestartParams)
 	w := workload.Script{Deployment: p.Deployment, Stage: st, App: p.App(p.Deployment, p.Startup.Std())}
@@ -59,8 +59,8 @@ func createPDB(ctx context.Context, st *driver.Stage) error {
 	})
 }
 
-// flap readies the new pod, waits until the ReplicaSet has taken note, and takes
-// the readiness away for a while.
+// flap marks the new pod ready, waits until its ReplicaSet reports that, and then marks it unready
+// for a while.
 func (p *SingleReplicaRestartParams) flap(ctx context.Context, w *workload.Script) error {
 	st := w.Stage
 	ready := func(want int) func(v *series.View) bool {

@@ -55,7 +55,7 @@ func (StalledUpdateScenario) Check(params any, _ map[string]string) error {
 	return p.Deployment.Check()
 }
 
-// Exclusive says so for large Deployments.
+// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (StalledUpdateScenario) Exclusive(params any) bool {
 	return workload.Crowd(params.(*StalledUpdateParams).Replicas)
 }

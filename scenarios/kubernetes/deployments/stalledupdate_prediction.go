@@ -11,17 +11,17 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Stalled is the part with one old ReplicaSet, where the fences are promises;
-// Back that of the undo, where they are guards.
+// StalledWindow covers the stalled update, in which maxSurge and maxUnavailable are guaranteed and
+// checked by claims. UndoWindow covers the undo, in which they are checked by guards.
 var (
 	StalledWindow = series.Window{From: workload.StepUpdate, To: StepNoRollback}
 	UndoWindow    = series.Window{From: StepUndo, To: workload.StepQuiet}
 )
 
-// stuck is the condition Progressing after its deadline.
+// deadlineExceeded is the value of the Progressing condition after the progress deadline.
 const stuck = "False/ProgressDeadlineExceeded"
 
-// Predict plays the update to where it stalls, and the way back.
+// Predict simulates the update until it stalls, and then the undo.
 func (StalledUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*StalledUpdateParams)
 	k := workload.NewKey(p.Deployment, in, workload.V1, workload.V2)
@@ -52,7 +52,7 @@ func (StalledUpdateScenario) Predict(in scenario.Input) (judge.Prediction, error
 	return out, nil
 }
 
-// stall: the exact sizes at which nothing can move any more.
+// stallClaims claims the exact ReplicaSet sizes at which the update stalls.
 func (p *StalledUpdateParams) stall(k workload.Key, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -64,9 +64,8 @@ func (p *StalledUpdateParams) stall(k workload.Key, at deployment.Row) []judge.C
 		series.Number(float64(at.Available)), StalledWindow, deployment.RuleOld))
 }
 
-// deadline: Progressing turns False so long after the last progress, which is
-// what follows from the last write of a size: pods are made or go, and the
-// Deployment's status counts them.
+// deadlineClaims claims that Progressing becomes False progressDeadlineSeconds after the last
+// progress. The last progress is the status update that follows the last ReplicaSet scaling.
 func (p *StalledUpdateParams) deadline(k workload.Key, stalled deployment.Trace) []judge.Claim {
 	bounds, ok := deployment.DeadlineBounds(p.ProgressDeadlineSeconds)
 	if !ok {
@@ -84,8 +83,8 @@ func (p *StalledUpdateParams) deadline(k workload.Key, stalled deployment.Trace)
 	}}
 }
 
-// availability: the pods that do become available are progress too, and are so
-// only minReadySeconds after the last write.
+// availabilityDelay returns how much later the last progress occurs if some new pods become
+// available, which happens minReadySeconds after the last scaling.
 func (p *StalledUpdateParams) availability() time.Duration {
 	if p.Ready == 0 {
 		return 0
@@ -93,14 +92,15 @@ func (p *StalledUpdateParams) availability() time.Duration {
 	return time.Duration(p.MinReadySeconds) * time.Second
 }
 
-// lastWrite is the condition that the last write of the trace makes true.
+// lastWrite returns a condition that becomes true with the last write of the trace.
 func lastWrite(trace deployment.Trace) judge.Cond {
 	writes := trace.Writes()
 	last := writes[len(writes)-1]
 	return judge.Cond{Series: workload.Wanted(last.Version), Op: judge.Equal, Value: series.Number(float64(last.To))}
 }
 
-// noRollback: the controller reports and does nothing more.
+// noRollbackClaim claims that the controller only reports the exceeded deadline and changes
+// nothing.
 func (p *StalledUpdateParams) noRollback(k workload.Key) judge.Claim {
 	of := []string{workload.Template, workload.Revision, workload.Progressing}
 	for _, v := range k.Versions {
@@ -111,7 +111,7 @@ func (p *StalledUpdateParams) noRollback(k workload.Key) judge.Claim {
 		Basis: k.Basis(deployment.RuleTimedOut),
 		Check: judge.Quiet{
 			Of: of, For: p.NoRollback.Std(), Window: series.Window{From: StepNoRollback, To: StepNoRollback},
-			Proof: &judge.Proof{ // the controller takes the undo up, so it was there all the time
+			Proof: &judge.Proof{ // processing the undo proves that the controller was alive
 				Cond:   judge.Cond{Series: workload.Revision, Op: judge.Equal, Value: series.Text("3")},
 				Window: series.Window{From: StepUndo, To: workload.StepSettle},
 			},
@@ -119,7 +119,7 @@ func (p *StalledUpdateParams) noRollback(k workload.Key) judge.Claim {
 	}
 }
 
-// undo: v1 gets the next number and its old one is gone.
+// undoClaims claims that the undo gives v1's ReplicaSet the next revision number.
 func (p *StalledUpdateParams) undo(k workload.Key) []judge.Claim {
 	revision := func(id, version string, want ...int) judge.Claim {
 		return judge.Claim{
@@ -133,7 +133,8 @@ func (p *StalledUpdateParams) undo(k workload.Key) []judge.Claim {
 	}
 }
 
-// abandoned are the revisions of v2: without a history it is cleaned up after the undo.
+// v2Revisions returns the revisions of v2's ReplicaSet, with 0 while it does not exist. With
+// revisionHistoryLimit 0, it is deleted after the undo.
 func (p *StalledUpdateParams) abandoned() []int {
 	if p.RevisionHistoryLimit == 0 {
 		return []int{0, 2, 0}

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of this scenario alone.
+// Step names of the stalled-update scenario.
 const (
 	StepStall      = "stall"
 	StepDeadline   = "wait for the deadline"
@@ -16,8 +16,8 @@ const (
 	StepUndo       = "undo"
 )
 
-// Script deploys v1, updates to a v2 that stalls, waits for the deadline and
-// longer, and undoes the update.
+// Script deploys v1, updates to a v2 that stalls, waits past the progress deadline, and undoes the
+// update.
 func (s StalledUpdateScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*StalledUpdateParams)
 	w := workload.Script{Deployment: p.Deployment, Stage: st}

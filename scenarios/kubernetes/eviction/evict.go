@@ -19,7 +19,7 @@ import (
 
 const created = http.StatusCreated
 
-// evict asks for one pod and returns the code of the answer. After a grant it waits
+// evict requests a pod's eviction and returns the status code. If the eviction is granted, it waits
 // until the pod is gone.
 func (r *run) evict(ctx context.Context, name string) (code int, err error) {
 	if code, err = r.ask(ctx, name); code != created {
@@ -28,8 +28,8 @@ func (r *run) evict(ctx context.Context, name string) (code int, err error) {
 	return code, r.st.Recorder.WaitGone(ctx, workload.Pods, r.st.Namespace, name)
 }
 
-// ask asks for one pod, which then has its own grace period. A refusal by a spent budget
-// has no Retry-After, or client-go would ask again by itself.
+// requestEviction sends one eviction request, with the pod's own grace period. A refusal by an
+// exhausted PDB has no Retry-After header, so client-go does not retry it.
 func (r *run) ask(ctx context.Context, name string) (code int, err error) {
 	err = r.st.Kube.PolicyV1().Evictions(r.st.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.st.Namespace, Name: name},
@@ -54,8 +54,8 @@ func (r *run) makeNode(suffix string) func(context.Context) error {
 	}
 }
 
-// cordon is what `kubectl drain` begins with. The pods get another node to go to only
-// now: before, this one had to hold them all.
+// cordon marks the node unschedulable, as `kubectl drain` does first. It creates the spare node
+// only now, so that all pods were scheduled to the drained node.
 func (r *run) cordon(ctx context.Context) error {
 	if err := r.makeNode(refugeSuffix)(ctx); err != nil {
 		return err
@@ -64,8 +64,8 @@ func (r *run) cordon(ctx context.Context) error {
 	return r.st.Client.Patch(ctx, n, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"unschedulable":true}}`)))
 }
 
-// onNode are the pods on the node to be drained. They are all the Deployment's, and so
-// `kubectl drain` passes none over.
+// podsOnNode returns the pods on the node to be drained. They all belong to the Deployment, so
+// `kubectl drain` would skip none.
 func (r *run) onNode(ctx context.Context) ([]string, error) {
 	list, err := r.st.Kube.CoreV1().Pods(r.st.Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.st.Namespace, drainedSuffix)).String(),
@@ -80,9 +80,9 @@ func (r *run) onNode(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// drain asks in rounds for all pods that are still on the node. kubectl asks for all at
-// once; here they are asked for one by one, and a round begins when the new pods of the
-// last one are ready, so that the order of the answers can be predicted.
+// drain evicts the node's remaining pods in rounds. Unlike kubectl, it evicts one pod at a time and
+// starts a round only when the previous round's replacements are ready, which makes the order of
+// responses predictable.
 func (r *run) drain(ctx context.Context) error {
 	left, err := r.onNode(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func (r *run) drain(ctx context.Context) error {
 	return nil
 }
 
-// round asks for each pod once and returns those that were refused.
+// evictRound tries to evict each pod once and returns the pods whose eviction was refused.
 func (r *run) round(ctx context.Context, pods []string) (left []string, err error) {
 	for _, pod := range pods {
 		code, err := r.evict(ctx, pod)

@@ -8,12 +8,12 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Left is the guard on pods that a drain leaves; workload.Gap is the other one.
+// PodsLeftGuard names the guard on pods that remain on the node after a drain.
 const Left = "left"
 
 var _ scenario.GuardNames = Scenario{}
 
-// Guards says what each guard limits.
+// Guards describes the outage guard and the guard on pods left after a drain.
 func (Scenario) Guards() map[string]string {
 	return map[string]string{
 		workload.Gap: workload.GapSentence,
@@ -21,8 +21,8 @@ func (Scenario) Guards() map[string]string {
 	}
 }
 
-// guards ask whether the answers were safe: a budget that lets the only pod go
-// keeps its word, and so does one that blocks a drain for ever.
+// guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing
+// the only pod to be evicted or by blocking a drain forever.
 func (k key) guards(limits map[string]float64) []judge.Guard {
 	guard := func(id, of string, expected *float64, window series.Window, basis []string) judge.Guard {
 		return judge.Guard{
@@ -37,9 +37,10 @@ func (k key) guards(limits map[string]float64) []judge.Guard {
 	return out
 }
 
-// gap is 1 where the model says that there is an instant without a ready pod.
-// Where all pods are asked for at once, new ones may be ready before the last
-// old one goes: then only a floor, or that none becomes ready, says anything.
+// expectedOutage returns 1 if the model predicts a moment without a ready pod, 0 if it rules one
+// out, and nil if that depends on timing. With parallel evictions, new pods may be ready before the
+// last old one is evicted, so the result is certain only if the PDB keeps a pod or no new pod
+// becomes ready.
 func (k key) gap() *float64 {
 	orderly := k.How != Kubectl || k.Replicas == 1
 	gone := k.trace.ReadyAtStart == 0 || k.Replacement == Never && k.left() == 0
@@ -52,8 +53,9 @@ func (k key) gap() *float64 {
 	return nil
 }
 
-// left is how many pods are never evicted.
+// podsLeft returns the number of pods that are never evicted.
 func (k key) left() int { return k.Replicas - granted(k.trace) }
 
-// floor is how many ready pods a budget keeps, if so many are ready at the begin.
+// minReady returns the number of ready pods that the PDB preserves, capped at the number that were
+// ready at the start.
 func (k key) floor() int { return min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart) }

@@ -17,10 +17,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// kubectlDrain evicts as `kubectl drain` does: all pods at once, a refused one again
-// after the interval, until all are gone or the timeout is over. kubectl itself is of no
-// use here, since its interval is 5 s and no flag (k8s.io/kubectl/pkg/cmd/drain/drain.go:155,
-// v0.37.2). That a drain does not come to its end is an observation.
+// kubectlDrain evicts pods as `kubectl drain` does: all in parallel, retrying refusals after the
+// interval, until all are gone or the timeout expires. It does not call kubectl, whose interval is
+// fixed at 5 s (k8s.io/kubectl/pkg/cmd/drain/drain.go:155, v0.37.2). A timeout is recorded as an
+// observation, not as a script failure.
 func (r *run) kubectlDrain(ctx context.Context) error {
 	if r.Replacement == After {
 		r.st.Readiness.After(workload.V1, r.Startup.Std())
@@ -32,7 +32,7 @@ func (r *run) kubectlDrain(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, r.timeout(), fmt.Errorf("no end within %s", r.timeout()))
 	defer cancel()
-	var all errgroup.Group // without a context: the end of one pod's eviction is not that of others
+	var all errgroup.Group // no shared context: one failure must not cancel other evictions
 	for _, pod := range pods {
 		all.Go(func() error { return r.insist(ctx, limited, pod) })
 	}
@@ -48,8 +48,8 @@ func (r *run) kubectlDrain(ctx context.Context) error {
 	return r.counted(ctx)
 }
 
-// insist asks for a pod until it goes. The limit is no end of a question under way, whose
-// answer is to be recorded.
+// evictWithRetry requests a pod's eviction until the pod is gone. The limited context does not
+// cancel a request in flight, because its response must be recorded.
 func (r *run) insist(ctx, limited context.Context, pod string) error {
 	for {
 		code, err := r.ask(ctx, pod)
@@ -67,12 +67,11 @@ func (r *run) insist(ctx, limited context.Context, pod string) error {
 	}
 }
 
-// conflicts is how long the API server tries again when evictions at once write the
-// same status: 20 times each 500 ms (pkg/registry/core/pod/storage/eviction.go:60,
-// v1.37.2).
+// conflictRetryTime is how long the API server retries when parallel evictions conflict on the
+// PDB's status: 20 times, every 500 ms (pkg/registry/core/pod/storage/eviction.go:60, v1.37.2).
 const conflicts = 10 * time.Second
 
-// timeout leaves each pod its time.
+// timeout returns a drain timeout that leaves enough time to replace every pod.
 func (p *Params) timeout() time.Duration {
 	out := conflicts + time.Duration(p.Patience+1)*p.Interval.Std()
 	if p.Replacement == After && granted(p.play(newest)) > 0 {
@@ -81,7 +80,8 @@ func (p *Params) timeout() time.Duration {
 	return out
 }
 
-// atOnce: which pod is refused, and how often, is open; how many go is not.
+// parallelEvictionClaims returns the claims for a kubectl-style drain. The number of evicted pods
+// is predictable, but not which pod is refused or how often.
 func (k key) atOnce() []judge.Claim {
 	refused := 0
 	for _, row := range k.trace.Rows {
@@ -98,7 +98,7 @@ func (k key) atOnce() []judge.Claim {
 			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval", Basis: k.answerBasis(),
 			Check: workload.Worded{
 				Check: unpaid{judge.Count{Of: Refused, Min: refused, Max: k.mostRefusals(), Witness: Answers, Window: Asking}, k.Replicas},
-				Words: func(value string) string { // the most depends on the timeout, and says nothing
+				Words: func(value string) string { // omit the maximum, which only reflects the timeout
 					if least, _, ok := strings.Cut(value, " to "); ok {
 						return "at least " + least
 					}
@@ -124,7 +124,7 @@ func (k key) atOnce() []judge.Claim {
 	return out
 }
 
-// span says between which values something stays.
+// formatRange formats a range of values for display.
 func span(low, high int) string {
 	if low == high {
 		return fmt.Sprintf("always %d", low)
@@ -140,8 +140,9 @@ func spanned(states [][]series.Value) string {
 	return span(int(low), int(high))
 }
 
-// unpaid counts refusals. A new pod that is ready before each of the old ones had its first
-// answer pays for another grant: that those refusals are missing is the machine's.
+// refusalCountCheck checks the number of refusals. On a slow machine, a new pod may become ready
+// before every old pod has had its first response, which allows another eviction. Too few refusals
+// are then inconclusive instead of a failure.
 type unpaid struct {
 	judge.Count
 	pods int
@@ -153,7 +154,7 @@ func (u unpaid) Eval(set *series.Set) (judge.Finding, error) {
 		return f, err
 	}
 	var points [3][]series.Point
-	in, _ := set.Resolve(u.Window) // it is that of the count, which was evaluated
+	in, _ := set.Resolve(u.Window) // Count.Eval has already resolved this window
 	for i, name := range []string{u.Of, Answers, workload.Ready} {
 		s, err := set.Get(name)
 		if err != nil {
@@ -175,13 +176,14 @@ func (u unpaid) Eval(set *series.Set) (judge.Finding, error) {
 	return judge.Untold("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell", f.Why, paid, u.pods), nil
 }
 
-// mostRefusals: each pod is asked for again after the interval, until the timeout.
+// maxRefusals returns the number of refusals if every pod is retried at each interval until the
+// timeout.
 func (k key) mostRefusals() int {
 	return k.Replicas * (1 + int(k.timeout()/max(k.Interval.Std(), time.Millisecond)))
 }
 
-// cause: a refusal can come before the controller has looked at the last grant, and
-// then says something else, by version.
+// causeClaim claims which reasons refusals may give. A refusal that arrives before the controller
+// has processed the last eviction gives a different reason, depending on the version.
 func (k key) cause() judge.Claim {
 	possible := k.possible()
 	return judge.Claim{
@@ -197,8 +199,8 @@ func (k key) cause() judge.Claim {
 	}
 }
 
-// causes is a path of causes that also says how many refusals gave them: of equal
-// neighbours, a path has the first only.
+// refusalCauseCheck checks the refusal reasons and also reports the number of refusals, which
+// judge.Path cannot do because it merges consecutive equal values.
 type causes struct{ judge.Path }
 
 func (c causes) Series() []string { return []string{Cause, Refused} }
@@ -219,12 +221,12 @@ func (c causes) Eval(set *series.Set) (judge.Finding, error) {
 	if err != nil {
 		return f, err
 	}
-	in, _ := set.Resolve(c.Window) // it is that of the path, which was evaluated
+	in, _ := set.Resolve(c.Window) // Path.Eval has already resolved this window
 	f.Observed = workload.In("refusals")(fmt.Sprint(len(refusals.Changes(in)))) + ", " + reasons(seen)
 	return f, nil
 }
 
-// reasons counts different ones and gives the first two.
+// formatReasons returns the number of distinct reasons, followed by the first two.
 func reasons(of []string) string {
 	var all []string
 	for _, r := range of {
@@ -239,8 +241,8 @@ func reasons(of []string) string {
 	return text
 }
 
-// possible are the reasons of a spent budget at every healthy count that it can
-// have: evictions do not take it below what is desired.
+// possibleCauses returns the refusal reason of an exhausted PDB for each value that currentHealthy
+// can take. Evictions never reduce it below desiredHealthy.
 func (k key) possible() []string {
 	var out []string
 	b := k.budgets()[0]

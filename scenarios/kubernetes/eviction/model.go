@@ -6,10 +6,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// newest are the rules for what does not depend on the version.
+// newestRules are used where the Kubernetes version does not matter.
 var newest, _ = disruption.RulesFor("v1.37.2")
 
-// play is what the model says of these parameters.
+// simulate runs the disruption model with these parameters.
 func (p *Params) play(rules disruption.Rules) disruption.Trace {
 	d := disruption.Drill{Replicas: p.Replicas, Unready: p.Unready, Budgets: p.budgets(), Replacement: disruption.Never}
 	if p.drains() {
@@ -23,13 +23,13 @@ func (p *Params) play(rules disruption.Rules) disruption.Trace {
 	return disruption.Play(rules, d)
 }
 
-// budgets are as the model has them.
+// modelPDBs returns the PDBs in the form that the model uses.
 func (p *Params) budgets() []disruption.Budget {
 	if p.Budget == None {
 		return nil
 	}
 	limit, err := intorpercent.Parse(p.Limit.String())
-	if err != nil { // it is written by its own type
+	if err != nil { // unreachable: the string comes from a valid value
 		panic(err)
 	}
 	var out []disruption.Budget
@@ -48,7 +48,7 @@ func (p *Params) budgets() []disruption.Budget {
 	return out
 }
 
-// budgetName is drill for the first budget, and drill-2 for the second.
+// pdbName returns "drill" for the first PDB and "drill-2" for the second.
 func budgetName(i int) string { return []string{workload.Name, workload.Name + "-2"}[i] }
 
 func granted(t disruption.Trace) int {
@@ -61,7 +61,7 @@ func granted(t disruption.Trace) int {
 	return n
 }
 
-// The numbers of a Look.
+// These functions each select one number from a state of the model.
 func allowed(l disruption.Look) int { return l.Status.DisruptionsAllowed }
 func healthy(l disruption.Look) int { return l.Status.CurrentHealthy }
 func desired(l disruption.Look) int { return l.Status.DesiredHealthy }

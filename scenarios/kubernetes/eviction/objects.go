@@ -14,19 +14,19 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// runLabel names the run that a node is for, as label and as taint.
+// runLabel is the label and taint key that reserves a node for one run.
 const runLabel = "reckon.dev/run"
 
-// runOf is the random end of a namespace's name: labels and taints may be 63
-// characters long, as may the name itself.
+// runID returns the random suffix of a namespace name. The full name could exceed the limit of 63
+// characters in labels and taints.
 func runOf(namespace string) string { return namespace[strings.LastIndexByte(namespace, '-')+1:] }
 
 func nodeName(namespace, suffix string) string {
 	return workload.Name + "-" + runOf(namespace) + suffix
 }
 
-// node is a simulated node for one run's pods only: runs share a cluster, and a
-// drain of a node that others use would be theirs too.
+// node returns a simulated node that is reserved for one run. Runs share a cluster, so draining a
+// shared node would affect the others.
 func node(namespace, suffix string) (*corev1.Node, error) {
 	text, err := kwok.Files.ReadFile("node.yaml")
 	if err != nil {
@@ -44,7 +44,7 @@ func node(namespace, suffix string) (*corev1.Node, error) {
 	return n, nil
 }
 
-// deployment is the Deployment, on the run's own nodes for a drain.
+// deployment returns the Deployment object. For a drain, it is pinned to the run's own nodes.
 func (p *Params) deployment(namespace string) (*appsv1.Deployment, error) {
 	d, err := p.workload().Deployment(namespace, workload.V1)
 	if err == nil && p.drains() {
@@ -55,7 +55,7 @@ func (p *Params) deployment(namespace string) (*appsv1.Deployment, error) {
 	return d, err
 }
 
-// budget is the i-th budget.
+// buildPDB returns the i-th PodDisruptionBudget object.
 func (p *Params) budget(namespace string, i int) *policyv1.PodDisruptionBudget {
 	limit := workload.IntOrString(p.Limit)
 	b := workload.Budget(namespace, limit)

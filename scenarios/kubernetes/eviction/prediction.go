@@ -12,21 +12,22 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Windows that claims speak of.
+// Time windows that the eviction claims cover.
 var (
 	Asking  = series.Window{From: StepEvict, To: StepEvict}
 	Drilled = series.Window{From: StepEvict, To: workload.StepQuiet}
 )
 
-// key makes claims. The API server answers, the controller manager counts: each
-// has its version.
+// claimBuilder builds the eviction claims. It has two sets of rules, because the API server, which
+// handles evictions, and the controller manager, which updates the PDB status, may differ in
+// version.
 type key struct {
 	*Params
 	trace      disruption.Trace
 	api, count disruption.Rules
 }
 
-// Predict plays the evictions.
+// Predict simulates the evictions.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	k := key{Params: p}
@@ -69,10 +70,10 @@ func basis(of disruption.Rules, rules []disruption.Rule) []string {
 	return out
 }
 
-// before says what each eviction found, which is what makes the order exact.
+// orderingNote tells the reader of a claim why the order of responses is deterministic.
 const before = "each asked for when the wanted pods ran and the budget's status counted them"
 
-// answers: codes, and why.
+// responseClaims claims the status codes of the evictions and the reasons for refusals.
 func (k key) answers() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "answers", Sentence: "the evictions are answered exactly so, " + before + k.promise(), Basis: k.answerBasis(),
@@ -94,7 +95,7 @@ func (k key) answers() []judge.Claim {
 	return out
 }
 
-// reasons are those of the refusals, equal neighbours merged.
+// reasons returns the reasons for the refusals, with consecutive duplicates removed.
 func (k key) reasons() []series.Value {
 	var out []series.Value
 	for _, row := range k.trace.Rows {
@@ -105,7 +106,7 @@ func (k key) reasons() []series.Value {
 	return slices.Compact(out)
 }
 
-// why is the cause of a refusal, or else its message.
+// refusalReason returns the cause of a refusal, or its message if it has no cause.
 func why(a disruption.Answer) string {
 	if a.Cause != "" {
 		return a.Cause
@@ -123,7 +124,8 @@ func (k key) promise() string {
 	return ""
 }
 
-// answerBasis are the rules that this cell's answers rest on.
+// responseSourceRefs returns the source locations of the rules that decide the responses for these
+// parameters.
 func (k key) answerBasis() []string {
 	var rules []disruption.Rule
 	switch {
@@ -153,7 +155,8 @@ func (k key) refuses() bool {
 	return false
 }
 
-// sequences are those of budget and pods, where the script sees to the order.
+// sequenceClaims claims the exact sequences of PDB status values and pod counts. It requires that
+// the script orders the evictions.
 func (k key) sequences() []judge.Claim {
 	deleting := k.apiBasis(disruption.RuleDelete)
 	var out []judge.Claim
@@ -173,7 +176,8 @@ func (k key) sequence(id, sentence, of string, number func(disruption.Look) int,
 	}}
 }
 
-// status is what API server and controller write into the budget.
+// pdbStatusClaims claims the values that the API server and the controller write to the PDB's
+// status.
 func (k key) status() []judge.Claim {
 	out := []judge.Claim{
 		k.sequence("allowed", "disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
@@ -186,9 +190,9 @@ func (k key) status() []judge.Claim {
 	return out
 }
 
-// steady says whether what the budget desires is the same when the only pod is
-// away: for an instant there may be nothing that a share could be of, and whether
-// the controller looks just then is a race.
+// isDesiredHealthyConstant reports whether desiredHealthy stays the same when the only pod is
+// evicted. For a moment, a percentage may then have no pods to apply to, and whether the controller
+// reconciles in that moment is a race.
 func (k key) steady() bool {
 	if k.Replicas > 1 || granted(k.trace) == 0 {
 		return true
@@ -197,7 +201,7 @@ func (k key) steady() bool {
 	return empty.DesiredHealthy == k.trace.Start.DesiredHealthy
 }
 
-// pods: what the answers do to the pods.
+// podClaims claims the effect of the evictions on the pods.
 func (k key) pods() []judge.Claim {
 	deleting := k.apiBasis(disruption.RuleDelete)
 	out := []judge.Claim{
@@ -225,11 +229,12 @@ func (k key) pods() []judge.Claim {
 	return out
 }
 
-// racing: kubectl evicts while new pods become ready, and whether there is an
-// instant without any is a matter of which is faster. The guard says what was.
+// isRacy reports whether parallel evictions race with new pods becoming ready. An outage then
+// depends on timing, and only the guard reports it.
 func (k key) racing() bool { return k.How == Kubectl && k.Replacement == After }
 
-// outage: nothing surges, so the gap is the whole start-up of a new pod.
+// outageClaim claims that the outage lasts for a new pod's whole startup time, because evictions
+// cause no surge.
 func (k key) outage() judge.Claim {
 	none := judge.Cond{Series: workload.Ready, Op: judge.Less, Value: series.Number(1)}
 	if k.Replacement == Never {
@@ -248,7 +253,7 @@ func (k key) outage() judge.Claim {
 	}
 }
 
-// drained: what is left on the node.
+// drainClaims claims how many pods are on each node after the drain.
 func (k key) drained() []judge.Claim {
 	pods := workload.In("pods")
 	sentence := "the drain completes: no pod is left on the node"
@@ -266,7 +271,8 @@ func (k key) drained() []judge.Claim {
 	}
 }
 
-// still: the budget does not move after the end, and its controller lives.
+// steadyStateClaim claims that the PDB's status stays unchanged after the script, while its
+// controller is alive.
 func (k key) still() judge.Claim {
 	return judge.Claim{
 		ID: "quiet-budget", Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
@@ -305,7 +311,7 @@ func (k key) chart() judge.Chart {
 	return c
 }
 
-// table is the model's run, one row for each eviction.
+// table shows the model's run, with one row per eviction.
 func (k key) table() judge.Table {
 	t := judge.Table{Title: "one run of the model", Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
 	for i, row := range k.trace.Rows {

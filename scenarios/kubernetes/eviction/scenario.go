@@ -1,5 +1,5 @@
-// Package eviction is the scenario eviction: pods of a Deployment are evicted, one
-// after the other or by a drain of their node, and a PodDisruptionBudget may say no.
+// Package eviction implements the scenarios eviction and shared-budget, which test how
+// PodDisruptionBudgets (PDBs) limit pod evictions.
 package eviction
 
 import (
@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// What the parameters may say.
+// Values of the eviction scenario's enum parameters.
 const (
 	MinAvailable   = "minAvailable"
 	MaxUnavailable = "maxUnavailable"
@@ -27,7 +27,7 @@ const (
 	Never = "never"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of the eviction scenario.
 type Params struct {
 	workload.OwnDeployment
 	Replicas    int                     `json:"replicas" min:"1" max:"100" doc:"replicas of the Deployment"`
@@ -45,7 +45,8 @@ type Params struct {
 	Quiet       scenario.Duration       `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
-// Scenario is eviction.
+// Scenario evicts the pods of a Deployment, one by one or by draining their node, and checks which
+// evictions a PDB allows.
 type Scenario struct{}
 
 var _ scenario.Scenario = Scenario{}
@@ -108,10 +109,10 @@ func (Scenario) Expected(params any) time.Duration {
 	return total
 }
 
-// drains says whether a node is drained.
+// drains reports whether the scenario drains a node.
 func (p *Params) drains() bool { return p.How == Drain || p.How == Kubectl }
 
-// workload is the Deployment under the budget, which no update touches.
+// workload returns the parameters of the Deployment whose pods are evicted. It is never updated.
 func (p *Params) workload() workload.Deployment {
 	d := workload.DefaultDeployment(p.Replicas)
 	d.OwnDeployment = p.OwnDeployment

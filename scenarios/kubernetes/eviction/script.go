@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of this scenario alone.
+// Step names of the eviction scenario.
 const (
 	StepNode      = "make a node"
 	StepBudget    = "add a budget"
@@ -25,16 +25,17 @@ const (
 	StepAskBudget = "ask the disruption controller for a sign of life"
 )
 
-// run is one run of the script.
+// scriptRun holds the state of one run of the eviction script.
 type run struct {
 	*Params
 	workload.Script
 	st *driver.Stage
-	// refused are the pods that were made unready.
+	// unreadyPods holds the names of the pods that the script made unready.
 	refused map[string]bool
 }
 
-// Script deploys the pods, makes some unready, evicts, and waits for the end.
+// Script deploys the pods, makes some of them unready, requests evictions, and waits for the result
+// to settle.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	r := &run{Params: p, Script: workload.Script{Deployment: p.workload(), Stage: st}, st: st, refused: map[string]bool{}}
@@ -60,11 +61,11 @@ func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) erro
 	return workload.InOrder(ctx, acts...)
 }
 
-// never is a start-up that no run sees the end of. With it no pod becomes ready,
-// and none that is ready loses it.
+// neverReady is a startup time longer than any run. With it, no new pod becomes ready, and ready
+// pods stay ready.
 const never = 1000 * time.Hour
 
-// deploy makes the Deployment and waits until all its pods are available.
+// deploy creates the Deployment and waits until all its pods are available.
 func (r *run) deploy(ctx context.Context) error {
 	r.st.Readiness.Open(workload.V1)
 	d, err := r.deployment(r.st.Namespace)
@@ -90,7 +91,7 @@ func (r *run) addBudgets(ctx context.Context) error {
 	return r.counted(ctx)
 }
 
-// unready takes the readiness of the first pods.
+// makePodsUnready marks the first pods, in name order, as unready.
 func (r *run) unready(ctx context.Context) error {
 	for _, pod := range r.pods()[:r.Unready] {
 		r.refused[pod.Name] = true
@@ -102,7 +103,7 @@ func (r *run) unready(ctx context.Context) error {
 	return r.counted(ctx)
 }
 
-// evictions asks for the pods one after the other, for a refused one again.
+// evictSequentially evicts one pod at a time and retries a pod whose eviction was refused.
 func (r *run) evictions(ctx context.Context) error {
 	left := r.names()
 	for n := 0; n < r.Evictions && len(left) > 0; n++ {
@@ -125,7 +126,7 @@ func (r *run) evictions(ctx context.Context) error {
 	return nil
 }
 
-// settle waits until nobody writes any more.
+// settle waits until the Deployment, its pods and the PDBs stop changing.
 func (r *run) settle(ctx context.Context) error {
 	if err := r.Still(ctx, workload.ControlLimit); err != nil || r.Budget == None {
 		return err
@@ -133,8 +134,8 @@ func (r *run) settle(ctx context.Context) error {
 	return r.st.Still(ctx, workload.Budgets, 500*time.Millisecond, workload.ControlLimit)
 }
 
-// askBudget changes the budget's policy, when nobody is evicted any more, and
-// waits until the controller has observed it.
+// checkControllerLiveness changes the PDB's policy after the last eviction, and waits until the
+// disruption controller has observed the change.
 func (r *run) askBudget(ctx context.Context) error {
 	policy := policyv1.AlwaysAllow
 	if r.Policy == string(policy) {

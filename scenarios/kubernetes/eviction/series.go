@@ -13,23 +13,23 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// evictions is how the recorder calls what we POST.
+// evictions is the resource name under which eviction requests are recorded.
 const evictions = "pods/eviction"
 
-// Series of this scenario alone.
+// Names of the eviction scenario's series.
 const (
-	Answers  = "answers"                // code of each answer, which is that of its Status
-	Granted  = "granted"                // answers that are 201
-	Refused  = "refused"                // answers that are 429
+	Answers  = "answers"                // code in each response's Status object
+	Granted  = "granted"                // responses with code 201
+	Refused  = "refused"                // responses with code 429
 	HTTP     = "http"                   // code of each HTTP response
-	Cause    = "cause"                  // why the last refusal was one
-	Desired  = "desired"                // healthy pods that the budget wants
-	Answered = "budget answered"        // 1 once the disruption controller observed what it was asked for last
-	OnNode   = "pods on the node"       // pods that live on the drained node
-	OffNode  = "pods on the other node" // pods that live on the other one
+	Cause    = "cause"                  // reason for the last refusal
+	Desired  = "desired"                // status.desiredHealthy of the PDB
+	Answered = "budget answered"        // 1 once the disruption controller has observed the liveness check
+	OnNode   = "pods on the node"       // non-terminating pods on the drained node
+	OffNode  = "pods on the other node" // non-terminating pods on the spare node
 )
 
-// How the names of the two nodes of a drain end.
+// Name suffixes of the two nodes that a drain uses.
 const (
 	drainedSuffix = "-drained"
 	refugeSuffix  = "-refuge"
@@ -78,7 +78,8 @@ func only(name string, wanted int) series.Definition {
 	})
 }
 
-// code is what clients should go by: that of the Status object.
+// code returns the code in the response's Status object, which clients rely on, or else the HTTP
+// code.
 func code(c *recording.Call) int {
 	if failure, ok := failureOf(c); ok && failure.Code != 0 {
 		return int(failure.Code)
@@ -86,7 +87,7 @@ func code(c *recording.Call) int {
 	return c.Code
 }
 
-// reason is the cause of a refusal, or else its message.
+// reason returns the first cause of a refusal, or its message if it has no cause.
 func reason(c *recording.Call) string {
 	failure, ok := failureOf(c)
 	if !ok {

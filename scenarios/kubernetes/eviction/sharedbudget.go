@@ -67,7 +67,8 @@ type sharedBudgetScript struct {
 	*driver.Stage
 }
 
-// Script updates all sets, asks for an eviction half way, and lets the updates end.
+// Script updates all StatefulSets, requests an eviction partway through, and lets the updates
+// finish.
 func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	s, w := sharedBudgetScript{params.(*SharedBudgetParams), st}, workload.StatefulScript{Stage: st}
 	return workload.InOrder(ctx, w.Step(workload.StepDeploy, s.deploy), w.Step(workload.StepUpdate, s.update), w.Step(StepEvictDuringUpdate, s.evict), w.Step(workload.StepSettle, s.settle))
@@ -75,7 +76,7 @@ func (SharedBudgetScenario) Script(ctx context.Context, params any, st *driver.S
 
 func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.Name, 'a'+i) }
 
-// apply applies the manifests of all sets at a version.
+// apply creates or patches all StatefulSets at a version.
 func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 	for i := range s.Sets {
 		set, err := workload.DefaultStatefulSet(s.Replicas).StatefulSet(s.Namespace, version)
@@ -96,8 +97,8 @@ func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 	return nil
 }
 
-// await waits until each set's pod of an ordinal runs at a version, and the budget counts so
-// many healthy ones among all.
+// await waits until each StatefulSet's pod at ordinal is running at version, and the PDB reports
+// the given number of healthy pods.
 func (s sharedBudgetScript) await(ctx context.Context, ordinal int, version string, healthy int) error {
 	for i := range s.Sets {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
@@ -134,7 +135,8 @@ func (s sharedBudgetScript) update(ctx context.Context) error {
 	return s.await(ctx, s.Replicas-1, workload.V2, s.pods()-s.Sets)
 }
 
-// evict asks as `kubectl drain --dry-run=server` does: the same answer, and what is missing is the update's doing alone.
+// evict requests a dry-run eviction, like `kubectl drain --dry-run=server`. The response is that of
+// a real eviction, but any missing pod is then due to the update alone.
 func (s sharedBudgetScript) evict(ctx context.Context) error {
 	err := s.Kube.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"}, DeleteOptions: &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}},

@@ -14,18 +14,19 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Series of this scenario. Short is its guard too.
+// Names of the shared-budget series. PodsBelowMinAvailable also names its guard.
 const (
 	DryRunStatusCode      = "answer"
 	PodsBelowMinAvailable = "short"
 )
 
-// Guards says what the guard limits.
+// Guards describes the guard on pods missing below minAvailable.
 func (SharedBudgetScenario) Guards() map[string]string {
 	return map[string]string{PodsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none"}
 }
 
-// halfWay is the budget while the last pod of each set is not ready, and its answer about the first pod.
+// simulateMidUpdate returns the PDB's status while the last pod of each StatefulSet is unready, and
+// the response to evicting the first pod at that time.
 func (p *SharedBudgetParams) halfWay(rules disruption.Rules) (disruption.Status, disruption.Answer) {
 	var pods []disruption.Pod
 	for i := range p.pods() {
@@ -37,7 +38,8 @@ func (p *SharedBudgetParams) halfWay(rules disruption.Rules) (disruption.Status,
 	return status, answer
 }
 
-// Predict lets each set replace one pod at a time, and asks the budget.
+// Predict assumes that each StatefulSet replaces one pod at a time, and evaluates the PDB in that
+// state.
 func (s SharedBudgetScenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*SharedBudgetParams)
 	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])

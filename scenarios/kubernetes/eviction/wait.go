@@ -14,11 +14,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// What follows waits for states in the recorder's stream, so that each eviction
-// finds a budget whose status the controller has brought up to date: the answers
-// then do not depend on how fast it was.
+// The functions in this file wait on the recorded watch stream, so that each eviction meets an
+// up-to-date PDB status. The responses then do not depend on the controller's speed.
 
-// pods are the pods as the recorder has them, by name.
+// pods returns the recorder's current pods, sorted by name.
 func (r *run) pods() []corev1.Pod {
 	return objects[corev1.Pod](r.st.Recorder, workload.Pods, r.st.Namespace)
 }
@@ -58,8 +57,8 @@ func countReady(pods []corev1.Pod) int {
 	return n
 }
 
-// replaced waits until all pods that are wanted run, none of them the one that was
-// evicted, and the budget counts them. Then the new ones become ready, if they do.
+// waitReplaced waits until the evicted pod's replacement is running and the PDB status is current.
+// It then makes the new pods ready, unless they are configured never to be.
 func (r *run) replaced(ctx context.Context) error {
 	if err := r.running(ctx); err != nil || r.Replacement == Never {
 		return err
@@ -67,8 +66,8 @@ func (r *run) replaced(ctx context.Context) error {
 	return r.startUp(ctx)
 }
 
-// startUp lets the new pods become ready when they have run for their start-up
-// time: one by one, so that the controller cannot count two in one look.
+// readyNewPods marks the new pods ready after their startup time. It does so one at a time, so that
+// the controller cannot count two in one reconcile.
 func (r *run) startUp(ctx context.Context) error {
 	pods := r.pods()
 	next := countReady(pods) + 1
@@ -92,8 +91,8 @@ func (r *run) startUp(ctx context.Context) error {
 	return nil
 }
 
-// running waits until as many pods run as are wanted and none is on its way out,
-// and the budget counts them.
+// waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
+// is current.
 func (r *run) running(ctx context.Context) error {
 	err := r.st.Until(ctx, "all pods run", workload.Pods, workload.ControlLimit, func(*series.View) bool {
 		pods := r.pods()
@@ -113,8 +112,8 @@ func (r *run) readyPods(ctx context.Context, n int) error {
 	})
 }
 
-// counted waits until the status of every budget speaks of its spec as it is and
-// of the pods as they are, with no eviction on the way. Pods must be at rest.
+// waitPDBsCurrent waits until every PDB's status reflects its spec and the current pods, with no
+// eviction in progress. The pods must not be changing.
 func (r *run) counted(ctx context.Context) error {
 	if r.Budget == None {
 		return nil

@@ -10,13 +10,14 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// What an object can be found to be beside the model's effects.
+// Results for an object in addition to the model's effects: it differed from the prediction, or was
+// not observed.
 const (
 	otherwise = "otherwise"
 	untold    = "not told"
 )
 
-// mostNamed bounds how many objects a sentence names.
+// maxNamesListed limits how many objects a message names.
 const mostNamed = 10
 
 func named(names []string) string {
@@ -26,7 +27,7 @@ func named(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// loaded: everything could be read and was taken by the API server.
+// loadedCheck checks that every manifest was read and that the API server accepted every object.
 type loaded struct{ key }
 
 func (c loaded) Predicted() string {
@@ -60,12 +61,12 @@ func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 	return judge.Finding{Status: judge.Held, Observed: "everything", Samples: len(c.Inventory.Members)}, nil
 }
 
-// fates: a change has the predicted effect on each of some objects.
+// effectsCheck checks that a component upgrade had the predicted effect on each of some objects.
 type fates struct {
 	change
 	of []Member
-	// watched is for how long every part must have worked: one that stands still touches
-	// nothing.
+	// minWatchTime is how long every control plane component must have been alive after the
+	// upgrade. A stalled component changes nothing, which would prove nothing.
 	watched time.Duration
 }
 
@@ -96,7 +97,7 @@ func (c fates) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	for _, g := range set.GapsOf(append(watched(), looked[c.of[0].Kind]), in) {
-		if !g.Lossless && g.To >= in.To { // what is listed after a cut is what there was before it, or is not
+		if !g.Lossless && g.To >= in.To { // an earlier gap is harmless: the relist shows what changed
 			return judge.Untold("the %s was cut from %.3f s on", g.Source(), g.From.Seconds()), nil
 		}
 	}

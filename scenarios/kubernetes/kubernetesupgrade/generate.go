@@ -11,7 +11,8 @@ import (
 
 type object = map[string]any
 
-// generated has each kind of workload, with what decides over its pods in an update.
+// generateWorkloads returns sample workloads of each kind, including every StatefulSet setting that
+// affects how pods are updated.
 func generated(copies int) *manifest.Workloads {
 	var out []*unstructured.Unstructured
 	add := func(version, kind, name string, spec object) {

@@ -8,17 +8,18 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 )
 
-// Inventory is what of a fleet a prediction depends on.
+// Inventory summarizes the manifests, with everything that the prediction depends on.
 type Inventory struct {
-	// Digest identifies the manifests: a run refuses others than were planned.
+	// Digest identifies the manifests. A run fails if they have changed since it was planned.
 	Digest  string   `json:"digest"`
 	Members []Member `json:"members"`
-	// Problems are what could not be read, LeftOut how many objects are not part of the run.
+	// Problems lists the documents that could not be read. Skipped counts the objects that are not
+	// part of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
 	LeftOut  int               `json:"leftOut,omitempty"`
 }
 
-// Member is one object that a controller looks after.
+// InventoryObject describes one object that a controller manages.
 type Member struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
@@ -26,13 +27,12 @@ type Member struct {
 	k8supgrade.Workload
 }
 
-// Key is "namespace/name".
+// Key returns "namespace/name".
 func (m Member) Key() string { return m.Namespace + "/" + m.Name }
 
 func (m Member) String() string { return m.Kind + " " + m.Key() }
 
-// looked are the kinds that controllers look after, with the resources that they are
-// recorded as.
+// resourceByKind maps the kinds that controllers manage to their recorded resource names.
 var looked = map[string]string{
 	"Deployment": "deployments.apps", "ReplicaSet": "replicasets.apps", "StatefulSet": "statefulsets.apps", "DaemonSet": "daemonsets.apps",
 	"Job": "jobs.batch", "CronJob": "cronjobs.batch",
@@ -64,8 +64,9 @@ func inventory(f *manifest.Workloads) *Inventory {
 	return out
 }
 
-// bounded are the replicas that its autoscaler leaves it: that enforces its bounds without any
-// metric, unless there are 0 (pkg/controller/podautoscaler/horizontal.go, reconcileAutoscaler).
+// clampToAutoscaler limits replicas to the bounds of the object's autoscaler. An HPA enforces its
+// bounds even without metrics, unless replicas is 0 (pkg/controller/podautoscaler/horizontal.go,
+// reconcileAutoscaler).
 func bounded(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
 	for _, s := range scalers {
 		if replicas > 0 && s.Scales(o) {
@@ -85,7 +86,7 @@ func number(value any, fallback int) int {
 	return fallback
 }
 
-// kinds are those that the fleet has, by name.
+// kinds returns the distinct kinds in the inventory, sorted by name.
 func (i *Inventory) kinds() []string {
 	var out []string
 	for _, m := range i.Members {

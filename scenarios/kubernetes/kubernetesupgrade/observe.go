@@ -13,10 +13,10 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Families of series, with one for each object.
+// Name prefixes of series. Most have one series per object.
 const (
-	seriesGeneration = "generation" // of an object of the fleet
-	// What objects own: its owner, and its UID behind it.
+	seriesGeneration = "generation" // metadata.generation of a workload
+	// The next three track owned objects. Their value is the owner followed by the object's UID.
 	seriesPod       = "pod"
 	seriesSet       = "replicaset"
 	seriesRevision  = "revision"
@@ -24,8 +24,8 @@ const (
 	seriesDisturbed = "pods replaced"
 )
 
-// watched are the resources that a fleet at rest does not change: what controllers look
-// after, and what they make for it. Budgets and autoscalers only follow.
+// watchedResources returns the resources that must not change in a steady state: workloads and the
+// objects they own. PDBs and HPAs are omitted, because their status only follows the pods.
 func watched() []string {
 	return []string{"pods", "controllerrevisions.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps", "daemonsets.apps", "jobs.batch", "cronjobs.batch"}
 }
@@ -59,17 +59,17 @@ func definitions() []series.Definition {
 	return out
 }
 
-// seen is what became of an object inside an interval.
+// observation holds what happened to an object during an interval.
 type seen struct {
 	known              bool
-	written            bool // anything but its status
-	revisions, sets    int  // that were made for it
+	written            bool // its spec changed
+	revisions, sets    int  // new ControllerRevisions and ReplicaSets
 	podsMade, podsGone int
-	pods               []time.Duration // when one ended
+	pods               []time.Duration // when each deleted pod ended
 	refs               []string
 }
 
-// effect is what that is in the model's words, "" for what it has none.
+// effect classifies the observation as one of the model's effects. It returns "" if none matches.
 func (s seen) effect() k8supgrade.Effect {
 	switch {
 	case s.written || s.sets > 0 || s.revisions > 1:
@@ -103,16 +103,17 @@ func (s seen) String() string {
 	return strings.Join(out, ", ")
 }
 
-// reader reads what became of objects off a recording, which it goes through once.
+// observationReader extracts observations from a recording. It indexes the series once.
 type reader struct {
 	set *series.Set
-	// of are the series of what objects own, by family and "Kind namespace/name".
+	// owned holds the series of owned objects, keyed by series prefix and then by the owner's "Kind
+	// namespace/name".
 	of map[string]map[string][]*series.Series
 }
 
 func newReader(set *series.Set) *reader {
 	r := &reader{set: set, of: map[string]map[string][]*series.Series{}}
-	above := map[string]string{} // the owner of a ReplicaSet
+	above := map[string]string{} // maps each ReplicaSet to its owner
 	for _, family := range []string{seriesSet, seriesRevision, seriesPod} {
 		r.of[family] = map[string][]*series.Series{}
 		for _, s := range set.Beginning(family + "/") {
@@ -138,19 +139,19 @@ func (r *reader) observe(m Member, in series.Interval) seen {
 	if s, err := r.set.Get(seriesGeneration + " " + m.Kind + "/" + m.Key()); err == nil {
 		begin, known := s.At(in.From)
 		out.known = known && begin.Value != series.Text("")
-		out.written = len(s.Changes(in)) > 1 // the value that it begins with is the first
+		out.written = len(s.Changes(in)) > 1 // the first point is the initial value
 	}
-	out.revisions, _ = r.count(seriesRevision, m, in, &out) // old ones go as the history's limit has it
+	out.revisions, _ = r.count(seriesRevision, m, in, &out) // ignore deletions due to revisionHistoryLimit
 	out.sets, _ = r.count(seriesSet, m, in, &out)
 	out.podsMade, out.podsGone = r.count(seriesPod, m, in, &out)
-	if m.Kind == "Job" || m.Kind == "CronJob" { // which end and begin pods by themselves
+	if m.Kind == "Job" || m.Kind == "CronJob" { // these create and delete pods in normal operation
 		out.podsMade, out.podsGone, out.pods = 0, 0, nil
 	}
 	return out
 }
 
-// count says how many objects of a family were made and ended for a member. One whose
-// name another one has now did both, also while nobody watched.
+// count returns how many of a workload's owned objects were created and deleted. An object that was
+// replaced under the same name counts as both, even if the watch missed the deletion.
 func (r *reader) count(family string, m Member, in series.Interval, out *seen) (made, gone int) {
 	for _, s := range r.of[family][m.String()] {
 		before := ""
@@ -184,5 +185,5 @@ func (s *seen) note(p series.Point) {
 	}
 }
 
-// mostRefs bounds what a finding names.
+// maxRefs limits how many objects a finding refers to.
 const mostRefs = 6

@@ -14,19 +14,19 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// GuardDisturbed counts what the change alone costs.
+// GuardDisturbed names the guard on pods that are deleted only because of the upgrade.
 const (
 	GuardDisturbed = "disturbed"
 	guardSentence  = "pods that end by the change of the control plane alone"
 )
 
-// key is the answer key of a fleet.
+// claimBuilder builds the prediction for a set of manifests and a sequence of upgrades.
 type key struct {
 	*Params
 	changes []change
 }
 
-// Predict says of each object what the change of the control plane does to it.
+// Predict returns the effect of the control plane upgrade on each object.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := *in.Params.(*Params)
 	if p.Inventory == nil && p.Fleet != "" {
@@ -45,7 +45,8 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	}, nil
 }
 
-// over is what a change does to an object: only controllers touch any.
+// predictEffect returns the upgrade's effect on an object. Only a controller manager upgrade can
+// have one.
 func (c change) over(m Member) k8supgrade.Outcome {
 	if c.part != cluster.ControllerManager {
 		return k8supgrade.Outcome{Effect: k8supgrade.Untouched}
@@ -53,7 +54,7 @@ func (c change) over(m Member) k8supgrade.Outcome {
 	return k8supgrade.Over(m.Workload, scenario.ModelVersion(c.from), scenario.ModelVersion(c.to))
 }
 
-// window is all of the time in which the control plane changes.
+// window covers all component upgrades.
 func (k key) window() series.Window {
 	return series.Window{From: k.changes[0].step(stepStart), To: k.changes[len(k.changes)-1].step(stepWatch)}
 }
@@ -99,8 +100,8 @@ func (k key) guard(limit float64) judge.Guard {
 	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit, Expected: &expected, Window: k.window()}
 }
 
-// computed counts the pods of the fleet that ended. It names no resources: a watch that was
-// cut hides no end of a pod that was there, only when it was.
+// computed derives the series that counts deleted pods. It declares no source resources, because a
+// gap in a watch hides only when a pod was deleted, not that it was.
 func (k key) computed(set *series.Set) []*series.Series {
 	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence}
 	in, ok := set.Resolve(k.window())
@@ -120,7 +121,7 @@ func (k key) computed(set *series.Set) []*series.Series {
 	return []*series.Series{out}
 }
 
-// tables are what is touched, release by release.
+// tables lists the objects that each release affects.
 func (k key) tables() []judge.Table {
 	touched := judge.Table{Title: "Objects that the change touches", Head: []string{"by", "object", "effect", "why", "what to do"}}
 	for _, c := range k.changes {
@@ -159,7 +160,7 @@ func (k key) notes() []string {
 	return out
 }
 
-// counted is such as "4 untouched, 3 restarted".
+// formatCounts returns a summary such as "4 untouched, 3 restarted".
 func counted(n map[string]int) string {
 	var out []string
 	for _, what := range []string{string(k8supgrade.Untouched), string(k8supgrade.Revised), string(k8supgrade.Restarted), otherwise, untold} {

@@ -1,5 +1,5 @@
-// Package kubernetesupgrade is the scenario kubernetes-upgrade: the control plane is
-// replaced by later releases while workloads lie still.
+// Package kubernetesupgrade implements the kubernetes-upgrade scenario, which checks whether
+// upgrading the control plane restarts idle workloads.
 package kubernetesupgrade
 
 import (
@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of the kubernetes-upgrade scenario.
 type Params struct {
 	From    string            `json:"from" doc:"release that the fleet lives under"`
 	Through []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
@@ -24,11 +24,12 @@ type Params struct {
 	Copies  int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
 	Calm    scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
 	Watch   scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
-	// Inventory is what was read of the fleet when the run was planned.
+	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 }
 
-// Scenario is kubernetes-upgrade.
+// Scenario upgrades the API server and the controller manager, one minor version at a time, while
+// the workloads are idle.
 type Scenario struct{}
 
 var (
@@ -45,7 +46,7 @@ func (Scenario) Summary() string {
 	return "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?"
 }
 
-// Needs: pods run wherever they are bound.
+// Needs requires simulated pods, which run on any node that they are bound to.
 func (Scenario) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedReadiness}
 }
@@ -54,14 +55,14 @@ func (Scenario) Components(cluster.Capabilities) []string { return nil }
 
 func (Scenario) Clusterwide() bool { return true }
 
-// Exclusive: nobody else has a use for a control plane that changes.
+// Exclusive returns true, because other runs cannot share a control plane that is being replaced.
 func (Scenario) Exclusive(any) bool { return true }
 
 func (Scenario) Defaults() any {
 	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, Calm: scenario.Duration(3 * time.Second), Watch: scenario.Duration(10 * time.Second)}
 }
 
-// releases are all in their order.
+// releases returns all Kubernetes versions of the run, in order.
 func (p *Params) releases() []string {
 	return slices.Concat([]string{p.From}, p.Through, []string{p.To})
 }
@@ -70,7 +71,7 @@ func (Scenario) Releases(params any) map[string][]string {
 	return map[string][]string{scenario.Kubernetes: params.(*Params).releases()}
 }
 
-// ownNamespace is where objects without a namespace go.
+// defaultNamespace is used for objects that specify no namespace.
 const ownNamespace = "drill"
 
 func (p *Params) read() (*manifest.Workloads, error) {
@@ -80,7 +81,7 @@ func (p *Params) read() (*manifest.Workloads, error) {
 	return manifest.ReadWorkloads(p.Fleet, ownNamespace)
 }
 
-// Load reads the fleet, and takes down what the prediction depends on.
+// Load reads the manifests and stores their inventory in the parameters.
 func (Scenario) Load(params any, dir func(string) string) error {
 	p := params.(*Params)
 	p.Fleet = manifest.Locate(dir("fleet"), p.Fleet)
@@ -92,8 +93,8 @@ func (Scenario) Load(params any, dir func(string) string) error {
 	return nil
 }
 
-// Check refuses what the version skew policy does: a control plane goes up, by one minor
-// version at a time (https://kubernetes.io/releases/version-skew-policy/).
+// Check enforces the version skew policy: no downgrades, and one minor version at a time
+// (https://kubernetes.io/releases/version-skew-policy/).
 func (Scenario) Check(params any, _ map[string]string) error {
 	p := params.(*Params)
 	all := p.releases()
@@ -121,15 +122,15 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// minor is 34 for v1.34.3.
+// minor returns a release's minor version, such as 34 for v1.34.3.
 func minor(release string) int {
 	_, number, _ := strings.Cut(semver.MajorMinor(scenario.ModelVersion(release)), ".")
 	n, _ := strconv.Atoi(number)
 	return n
 }
 
-// Expected is the script's own times, half a minute for each part that is replaced, and
-// some for each workload.
+// ExpectedDuration adds up the setup time, the waits after each component upgrade, and a short time
+// per workload.
 func (Scenario) Expected(params any) time.Duration {
 	p := params.(*Params)
 	changes := 2 * time.Duration(len(p.releases())-1)

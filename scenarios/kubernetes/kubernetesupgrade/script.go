@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Steps of the script, which claims name as windows; those of a change have its part and
-// release behind them.
+// Names of script steps, which claims use as time windows. The steps of an upgrade are followed by
+// the component and its version.
 const (
 	stepDeploy = "deploy the fleet"
 	stepCalm   = "calm"
@@ -22,16 +22,16 @@ const (
 	stepWatch  = "watch"
 )
 
-// Limits of waiting for the fleet to rest: they bound a run that goes wrong.
+// Timeouts for the workloads to become idle. They end a run that has gone wrong.
 const (
 	settleLimit   = 60 * time.Second
 	settleForEach = time.Second
-	// look is the time between two looks at what was recorded already.
+	// pollInterval is the time between two checks of the recorded state.
 	look = 200 * time.Millisecond
 )
 
-// change is one part of the control plane that is replaced: the API server first, as the
-// version skew policy has it.
+// componentUpgrade is the upgrade of one control plane component. The API server goes first, as the
+// version skew policy requires.
 type change struct{ part, from, to string }
 
 func (p *Params) changes() []change {
@@ -45,7 +45,7 @@ func (p *Params) changes() []change {
 
 func (c change) step(what string) string { return fmt.Sprintf("%s %s %s", what, c.part, c.to) }
 
-// Script brings the fleet up and replaces the control plane under it.
+// Script deploys the workloads and then upgrades the control plane.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
@@ -79,7 +79,7 @@ func (p *Params) play(ctx context.Context, st *driver.Stage, deploy func(context
 			return err
 		}
 		err = st.Step(ctx, c.step(stepWatch), func(ctx context.Context) error {
-			if err := st.Quiet(ctx, p.Watch.Std()); err != nil { // every part has worked for so long
+			if err := st.Quiet(ctx, p.Watch.Std()); err != nil { // until every component has been alive that long
 				return err
 			}
 			return p.rest(ctx, st)
@@ -91,7 +91,7 @@ func (p *Params) play(ctx context.Context, st *driver.Stage, deploy func(context
 	return nil
 }
 
-// rest waits until no object of the fleet and no pod has changed for a while.
+// waitIdle waits until no workload or pod has changed for SettleTime.
 func (p *Params) rest(ctx context.Context, st *driver.Stage) error {
 	begin := st.Clock.Now()
 	since, newest := begin, uint64(0)
@@ -119,8 +119,8 @@ func (p *Params) rest(ctx context.Context, st *driver.Stage) error {
 	return fmt.Errorf("the fleet at rest: %w within %s", driver.ErrNotReached, limit)
 }
 
-// autoscalerDue says whether an autoscaler has yet to look for the first time, which it does a
-// sync period after it was made: then it brings its target within its bounds.
+// hasUnsyncedAutoscaler reports whether an HPA has not had its first sync. That sync occurs one
+// sync period after creation and may scale the target into the HPA's bounds.
 func autoscalerDue(st *driver.Stage) bool {
 	for _, o := range st.Recorder.Objects(looked["HorizontalPodAutoscaler"], "") {
 		var v series.View

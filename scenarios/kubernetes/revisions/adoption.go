@@ -10,10 +10,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// adopted is the part of the act adopt that claims speak of.
+// adoptionWindow is the part of the action adopt that the claims cover.
 var adopted = series.Window{From: StepForeign, To: workload.StepQuiet}
 
-// adoption: a ReplicaSet owns the pods that its selector matches, and no others.
+// addAdoptionClaims claims that a ReplicaSet owns exactly the pods that its selector matches.
 func (k key) adoption(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Chart = k.ownershipChart()
@@ -32,7 +32,7 @@ func (k key) adoption(out *judge.Prediction) {
 	out.Tables = append(out.Tables, ownershipTable(n))
 }
 
-// ended: beside the pods of the ReplicaSet there are two that nobody owns.
+// finalPodClaims claims that two pods without an owner remain next to the ReplicaSet's pods.
 func (k key) ended(n int) []judge.Claim {
 	pods := map[string]bool{"final-ready": true, "final-existing": true}
 	out := slices.DeleteFunc(k.Ended(workload.V1, n, 1, adopted), func(c judge.Claim) bool { return pods[c.ID] })
@@ -43,7 +43,7 @@ func (k key) ended(n int) []judge.Claim {
 	)
 }
 
-// foreign: labels of the template alone make no difference to anybody.
+// foreignPodClaims claims that a pod with only the template's labels is ignored.
 func (k key) foreign(n int) []judge.Claim {
 	return []judge.Claim{
 		{
@@ -63,7 +63,7 @@ func (k key) foreign(n int) []judge.Claim {
 	}
 }
 
-// stray: what matches is adopted, and then one pod is too many.
+// strayPodClaims claims that a matching pod is adopted and then deleted as surplus.
 func (k key) stray(n int) []judge.Claim {
 	window := series.Window{From: StepStray, To: StepStray}
 	return []judge.Claim{
@@ -80,7 +80,8 @@ func (k key) stray(n int) []judge.Claim {
 	}
 }
 
-// released: what does not match any more is let go, not deleted, and replaced.
+// releasedPodClaims claims that a pod that stops matching is released and replaced, but not
+// deleted.
 func (k key) released(n int) []judge.Claim {
 	return []judge.Claim{
 		inWords(hasOwner, sequence("released", "a pod that loses the label app loses its owner", OwnedOf(Released), judge.Numbers(0, 1, 0), adopted, k.sources(release))),
@@ -90,7 +91,7 @@ func (k key) released(n int) []judge.Claim {
 	}
 }
 
-// Words for the counts of one pod. Before a pod has its role there is none.
+// Formatters for series that count a single pod. The count is 0 until the pod has its role label.
 var (
 	exists   = workload.Instead("none", "there")
 	hasOwner = workload.Instead("not owned", "owned")

@@ -13,14 +13,14 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Windows of the act delete: from the deletion on, and after the Deployment was
-// created again.
+// Time windows of the action delete: after the deletion, and after the Deployment is created again.
 var (
 	deleted = series.Window{From: StepDelete, To: workload.StepQuiet}
 	renewed = series.Window{From: workload.StepAsk, To: workload.StepAsk}
 )
 
-// deletion: in which order what the Deployment owned goes, and what remains.
+// addDeletionClaims claims the order in which the Deployment's dependents are deleted, and what
+// remains.
 func (k key) deletion(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Claims = append(out.Claims, k.lives()...)
@@ -35,7 +35,7 @@ func (k key) deletion(out *judge.Prediction) {
 	out.Tables = append(out.Tables, k.lifeTable())
 }
 
-// states are those that an object goes through, by the propagation.
+// states returns the states that an object goes through under the propagation policy.
 func (p *Params) states(object string) []string {
 	switch {
 	case object == Life && p.Propagation == Background:
@@ -46,13 +46,13 @@ func (p *Params) states(object string) []string {
 		return []string{there, withFinalizers(there, metav1.FinalizerOrphanDependents), gone}
 	case p.Propagation == Orphan:
 		return []string{controlled, ownerless}
-	case p.Propagation == Foreground && object == LifeOf(workload.V2): // the one with pods
+	case p.Propagation == Foreground && object == LifeOf(workload.V2): // the ReplicaSet that has pods
 		return []string{controlled, withFinalizers(controlled, metav1.FinalizerDeleteDependents), gone}
 	}
 	return []string{controlled, gone}
 }
 
-// lives: each object's states in order, finalizers included.
+// lifecycleClaims claims each object's sequence of states, including its finalizers.
 func (k key) lives() []judge.Claim {
 	basis := map[string][]string{
 		Background: k.sources(finalizers, dependents, collected),
@@ -67,7 +67,7 @@ func (k key) lives() []judge.Claim {
 	return out
 }
 
-// order: who may go while whom is still there.
+// deletionOrderClaim claims the order in which owners and dependents disappear.
 func (k key) order() judge.Claim {
 	rules := map[string]struct {
 		sentence, order string
@@ -102,11 +102,11 @@ func (k key) order() judge.Claim {
 	}
 }
 
-// family is what there is of the Deployment, its ReplicaSets and their pods.
+// ownershipCounts counts the Deployment, its ReplicaSets and their pods at one moment.
 type family struct {
 	deployments, sets, free int
 	parents                 int // ReplicaSets of v2, which has the pods
-	live, existing          int // its pods that do not terminate, and all of them
+	live, existing          int // its non-terminating pods, and all pods
 	first                   *family
 }
 
@@ -115,7 +115,7 @@ func newFamily(state []series.Value) *family {
 	return &family{deployments: n(0), sets: n(1), free: n(2), parents: n(3), live: n(4), existing: n(5)}
 }
 
-// went says what is gone, or was set free, one after the other.
+// formatDeletionOrder lists the objects that were deleted or orphaned, in order.
 func went(states [][]series.Value) string {
 	var what []string
 	var many []int
@@ -177,7 +177,7 @@ func noneGoes(f *family) error {
 	return nil
 }
 
-// left: what there is when all is quiet.
+// leftoverClaims claims which objects remain after the deletion.
 func (k key) left(n int) []judge.Claim {
 	sets, basis := len(k.Versions), k.sources(orphaning)
 	if k.p.Propagation != Orphan {
@@ -194,8 +194,8 @@ func (k key) left(n int) []judge.Claim {
 	}
 }
 
-// renewal: the same Deployment created again takes orphans back, pods, numbers
-// and all, and begins with revision 1 where nothing is left.
+// recreationClaims claims that a recreated Deployment adopts orphaned ReplicaSets with their pods
+// and revisions, or starts at revision 1 if none are left.
 func (k key) renewal(n int) []judge.Claim {
 	if k.p.Propagation != Orphan {
 		return []judge.Claim{

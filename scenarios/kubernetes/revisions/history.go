@@ -9,10 +9,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// history is what the model makes of three templates and an undo.
+// history is the model's result for three rollouts and an undo.
 type history struct {
 	rows   []row
-	answer string // of kubectl
+	answer string // the message that kubectl prints
 	end    *deployment.History
 }
 
@@ -23,7 +23,7 @@ type row struct {
 	removed   []deployment.Revision
 }
 
-// history plays the drill: each rollout ends before the next act.
+// history simulates the script. Each rollout finishes before the next action.
 func (p *Params) history() history {
 	h := history{end: deployment.NewHistory(workload.Name, p.RevisionHistoryLimit)}
 	for _, v := range p.versions() {
@@ -45,7 +45,7 @@ func (p *Params) history() history {
 	return h
 }
 
-// rollout notes the list as the rollout begins, and as it has ended.
+// rollout records the revisions at the start and at the end of a rollout.
 func (h *history) rollout(event string) {
 	h.note(event, nil)
 	h.note("complete", h.end.Finish())
@@ -57,7 +57,7 @@ func (h *history) note(event string, removed []deployment.Revision) {
 
 func (h history) current() deployment.Revision { return h.end.Current() }
 
-// removed are the versions whose ReplicaSets go at the end of rollout n, from 0.
+// removed returns the versions whose ReplicaSets are deleted after rollout n, counted from 0.
 func (h history) removed(n int) []string {
 	var out []string
 	for _, r := range h.rows {
@@ -74,7 +74,7 @@ func (h history) removed(n int) []string {
 	return nil
 }
 
-// numbers are the revisions of a version in order, 0 where it has no ReplicaSet.
+// numbers returns a version's successive revision numbers, with 0 while it has no ReplicaSet.
 func (h history) numbers(version string) []int {
 	out := []int{0}
 	for _, r := range h.rows {
@@ -85,7 +85,7 @@ func (h history) numbers(version string) []int {
 	return out
 }
 
-// newest are the revisions of the Deployment in order.
+// deploymentRevisions returns the Deployment's successive revision numbers.
 func (h history) newest() []int {
 	var out []int
 	for _, r := range h.rows {
@@ -94,7 +94,7 @@ func (h history) newest() []int {
 	return slices.Compact(out)
 }
 
-// most is the greatest number of ReplicaSets at once.
+// maxReplicaSets returns the maximum number of ReplicaSets that exist at once.
 func (h history) most() int {
 	most := 0
 	for _, r := range h.rows {
@@ -112,7 +112,7 @@ func (r row) number(version string) int {
 	return 0
 }
 
-// String is such as "2 v2, 3 v3, 4 v1 *", the current one marked.
+// String formats the revisions as in "2 v2, 3 v3, 4 v1 *", where * marks the current one.
 func (r row) String() string {
 	var parts []string
 	for _, one := range r.revisions {

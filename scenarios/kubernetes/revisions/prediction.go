@@ -13,20 +13,19 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Whole is the run from the creation of the Deployment on, Drilled what follows
-// the first rollout.
+// FullWindow starts when the Deployment is created. UpdateWindow starts after the first rollout.
 var (
 	Whole   = series.Window{From: workload.StepDeploy, To: workload.StepQuiet}
 	Drilled = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 )
 
-// key makes this scenario's claims.
+// claimBuilder builds the claims of the revisions scenario.
 type key struct {
 	workload.Key
 	p *Params
 }
 
-// Predict asks the model of revisions, or the rules of ownership.
+// Predict derives the claims from the revision history model or from the ownership rules.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	k := key{workload.NewKey(p.Deployment, in, p.versions()...), p}
@@ -45,26 +44,26 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// sources are places at the tag of the model's group.
+// sources formats the source locations for the modelled Kubernetes version.
 func (k key) sources(of ...source) []string { return sources(k.Rules.Group, of...) }
 
-// sequence makes a claim that a series takes exactly these values.
+// sequenceClaim claims that a series takes exactly these values, in order.
 func sequence(id, sentence, of string, want []series.Value, window series.Window, basis []string) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Sequence{Of: of, Want: want, Window: window}}
 }
 
-// final makes a claim about the value of a series at the end of a window.
+// finalValueClaim claims the value of a series at the end of a window.
 func final(id, sentence, of string, want series.Value, window series.Window, basis []string) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Final{Of: of, Want: want, Window: window}}
 }
 
-// inWords says the values of a claim in words.
+// withFormat returns c with its values formatted for display.
 func inWords(words func(string) string, c judge.Claim) judge.Claim {
 	c.Check = workload.Worded{Check: c.Check, Words: words}
 	return c
 }
 
-// greatest makes a claim about the greatest value of a series.
+// maxValueClaim claims the maximum value of a series.
 func greatest(id, sentence, of string, want int, unit string, window series.Window, basis []string) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Bound{
 		Of: of, Extreme: judge.Greatest, Low: float64(want), High: float64(want), Unit: unit, Window: window,
@@ -79,7 +78,7 @@ func texts(of ...string) []series.Value {
 	return out
 }
 
-// undo: the numbers in order, what is kept, and what kubectl says.
+// addUndoClaims claims the revision numbers, the remaining ReplicaSets and kubectl's message.
 func (k key) undo(out *judge.Prediction) {
 	h := k.p.history()
 	out.Claims = append(out.Claims, sequence("answer", "what kubectl rollout undo says", Answer, texts(h.answer),
@@ -92,8 +91,7 @@ func (k key) undo(out *judge.Prediction) {
 	out.Tables = append(out.Tables, table(h))
 }
 
-// numbers: a template that comes again takes the newest number, and its old one
-// is gone from the list.
+// revisionClaims claims that a reused template gets the next revision number and loses its old one.
 func (k key) numbers(h history) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -123,8 +121,8 @@ func join(numbers []int) string {
 	return strings.Join(out, ",")
 }
 
-// kept: which ReplicaSets are left, how many there are at the most, and that the
-// one of the wanted template is never among those that go.
+// cleanupClaims claims which ReplicaSets remain, how many exist at once, and that the current one
+// is never deleted.
 func (k key) kept(h history) []judge.Claim {
 	cleanup := append(k.Basis(deployment.RuleCleanup), k.sources(byRevision, afterRollout)...)
 	left := h.end.Revisions()
@@ -145,8 +143,8 @@ func (k key) kept(h history) []judge.Claim {
 	)
 }
 
-// currentStays: once the ReplicaSet of the Deployment's template is there, it
-// stays for as long as that is the template.
+// currentReplicaSetClaim claims that a ReplicaSet is not deleted while it matches the Deployment's
+// template.
 func (k key) currentStays() judge.Claim {
 	of := []string{workload.Template}
 	for _, v := range k.Versions {
@@ -163,7 +161,7 @@ func (k key) currentStays() judge.Claim {
 	}
 }
 
-// currents walks along the Deployment's template and the ReplicaSets of each version.
+// currentReplicaSetChecker checks that the current template's ReplicaSet never disappears.
 type currents struct {
 	versions []string
 	template string
@@ -186,7 +184,7 @@ func (c *currents) next(state []series.Value) error {
 	return nil
 }
 
-// templates are those that the Deployment had, one after the other.
+// formatTemplates lists the Deployment's successive template versions.
 func templates(states [][]series.Value) string {
 	var of []string
 	for _, s := range states {
@@ -195,7 +193,7 @@ func templates(states [][]series.Value) string {
 	return strings.Join(slices.Compact(of), ", ") + ": each stayed"
 }
 
-// table is the list of revisions, event by event.
+// table shows the list of revisions after each event.
 func table(h history) judge.Table {
 	t := judge.Table{Title: "the revisions after each event, the current one marked", Head: []string{"event", "revisions", "removed"}}
 	for _, r := range h.rows {

@@ -1,7 +1,6 @@
-// Package revisions is the scenario revisions: what undo does to the list of
-// revisions, and whom a ReplicaSet owns. Three templates and an undo; pods that
-// share labels with a ReplicaSet, match its selector or stop matching it; and
-// the deletion of a Deployment along its owner references.
+// Package revisions implements the revisions scenario, which tests a Deployment's revision history
+// and owner references: `kubectl rollout undo`, the adoption and release of pods by a ReplicaSet,
+// and cascading deletion.
 package revisions
 
 import (
@@ -12,7 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// What is done to the Deployment.
+// Values of the "act" parameter, which selects the operation to test.
 const (
 	Undo   = "undo"
 	UndoTo = "undo-to"
@@ -20,14 +19,14 @@ const (
 	Delete = "delete"
 )
 
-// How the deletion of the Deployment is passed on.
+// Values of the "propagation" parameter, which selects the deletion propagation policy.
 const (
 	Background = "background"
 	Foreground = "foreground"
 	Orphan     = "orphan"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of the revisions scenario.
 type Params struct {
 	workload.Deployment
 	Act         string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
@@ -36,7 +35,7 @@ type Params struct {
 	Quiet       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
-// Scenario is revisions.
+// Scenario tests an undo, the adoption of pods, or the deletion of a Deployment.
 type Scenario struct{}
 
 var (
@@ -77,7 +76,7 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// Exclusive says so for large Deployments.
+// Exclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (Scenario) Exclusive(params any) bool { return workload.Crowd(params.(*Params).Replicas) }
 
 func (Scenario) Expected(params any) time.Duration {
@@ -90,7 +89,7 @@ func (Scenario) Expected(params any) time.Duration {
 
 func (p *Params) undoes() bool { return p.Act == Undo || p.Act == UndoTo }
 
-// versions are the templates that the drill applies, in order.
+// versions returns the pod template versions that the script applies, in order.
 func (p *Params) versions() []string {
 	return map[string][]string{
 		Undo:   {workload.V1, workload.V2, workload.V3},

@@ -13,23 +13,23 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of the acts undo and undo-to alone.
+// Step names of the actions undo and undo-to.
 const (
 	StepThird = "update to v3"
 	StepUndo  = "undo"
 )
 
-// kubectl is the name under which its answers are recorded, as a log.
+// kubectl is the component name under which the output of the undo is recorded.
 const kubectl = "kubectl"
 
-// play is one run of the script.
+// scriptRun holds the state of one run of the script.
 type play struct {
 	workload.Script
 	p     *Params
 	limit time.Duration
 }
 
-// Script deploys v1 and does what is asked with it.
+// Script deploys v1 and runs the selected action.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	pl := &play{workload.Script{Deployment: p.Deployment, Stage: st}, p, 2*s.Expected(params) + workload.ControlLimit}
@@ -56,10 +56,9 @@ func (pl *play) undo() []workload.Act {
 	}
 }
 
-// update changes to another template and waits for the end of the rollout. No
-// rollout begins before the last one has ended: two old ReplicaSets with pods
-// would be scaled in the order of their creation timestamps, whose grain is one
-// second, and by name within it (pkg/controller/controller_utils.go:1232, v1.37.2).
+// update applies a template version and waits for its rollout to finish. Rollouts must not overlap:
+// the controller orders old ReplicaSets by creation time in whole seconds and then by name, which
+// is unpredictable (pkg/controller/controller_utils.go:1232, v1.37.2).
 func (pl *play) update(ctx context.Context, version string, removed []string) error {
 	pl.Stage.Readiness.Open(version)
 	if err := pl.Apply(ctx, version); err != nil {
@@ -68,8 +67,8 @@ func (pl *play) update(ctx context.Context, version string, removed []string) er
 	return pl.settle(ctx, version, removed)
 }
 
-// settle waits for the end of a rollout, of the pods of other versions, and of
-// the ReplicaSets beyond the limit, which go after it.
+// settle waits until the rollout is complete, the pods of other versions are gone, and the
+// ReplicaSets beyond revisionHistoryLimit are deleted.
 func (pl *play) settle(ctx context.Context, version string, removed []string) error {
 	if err := pl.Complete(ctx, version, pl.limit); err != nil {
 		return err
@@ -86,7 +85,8 @@ func (pl *play) settle(ctx context.Context, version string, removed []string) er
 	return pl.Still(ctx, pl.limit)
 }
 
-// ask is the undo. What kubectl would say is an observation, a refusal too.
+// runUndo undoes the rollout and records the message that kubectl would print, even if that is an
+// error.
 func (pl *play) ask(ctx context.Context) error {
 	to := 0
 	if pl.p.Act == UndoTo {
@@ -107,7 +107,7 @@ func ofVersion(version string) func(*series.View) bool {
 	return func(v *series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
 }
 
-// objects are those of a resource that exist now and match.
+// objects returns the current objects of a resource that satisfy match.
 func (pl *play) objects(resource string, match func(*series.View) bool) ([]series.View, error) {
 	var out []series.View
 	for _, o := range pl.Stage.Recorder.Objects(resource, pl.Stage.Namespace) {
@@ -122,7 +122,7 @@ func (pl *play) objects(resource string, match func(*series.View) bool) ([]serie
 	return out, nil
 }
 
-// gone waits until the objects that exist now and match do not exist any more.
+// waitGone waits until the current objects that satisfy match are deleted.
 func (pl *play) gone(ctx context.Context, resource string, match func(*series.View) bool) error {
 	objects, err := pl.objects(resource, match)
 	if err != nil {

@@ -11,27 +11,28 @@ import (
 
 // Series names.
 const (
-	Answer = "answer"     // what kubectl said
+	Answer = "answer"     // the message of kubectl rollout undo
 	Kept   = "kept"       // ReplicaSets of all versions
 	Life   = "deployment" // whether the Deployment exists, with its finalizers
-	Exists = "exists"     // 1 while it does
-	Owned  = "owned"      // pods that a ReplicaSet controls and that do not terminate
-	Own    = "own"        // those of them that it created itself
+	Exists = "exists"     // 1 while the Deployment exists
+	Owned  = "owned"      // non-terminating pods that a ReplicaSet controls
+	Own    = "own"        // the owned pods that the ReplicaSet created
 	Free   = "free-sets"  // ReplicaSets that no Deployment controls
 )
 
-// LifeOf is whom the ReplicaSet of a version belongs to, with its finalizers.
+// ReplicaSetStateOf names the series of a version's ReplicaSet: whether it has an owner, and its
+// finalizers.
 func LifeOf(version string) string { return "replicaset." + version }
 
-// PastOf are the revisions that the ReplicaSet of a version had before.
+// RevisionHistoryOf names the series of the former revision numbers of a version's ReplicaSet.
 func PastOf(version string) string { return "past." + version }
 
-// AliveOf counts the pods of a role that do not terminate, OwnedOf those of them
-// that a ReplicaSet controls.
+// NonTerminatingOf names the series that counts a role's non-terminating pods. OwnedOf names the
+// series that counts those controlled by a ReplicaSet.
 func AliveOf(role string) string { return "alive." + role }
 func OwnedOf(role string) string { return "owned." + role }
 
-// pastAnnotation is where the Deployment controller keeps old numbers
+// revisionHistoryAnnotation holds a ReplicaSet's former revision numbers
 // (pkg/controller/deployment/util/deployment_util.go:41, v1.37.2).
 const pastAnnotation = "deployment.kubernetes.io/revision-history"
 
@@ -43,7 +44,7 @@ const (
 	gone       = "gone"
 )
 
-// definitions are the scenario's own series.
+// definitions defines the series that only this scenario uses.
 func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
 		{Name: Answer, Doc: "answers of kubectl rollout undo", Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
@@ -90,7 +91,8 @@ func pastOf(version string) series.Definition {
 	}}
 }
 
-// life is the state of one object from its creation to its end.
+// defineState defines a series with one object's state and finalizers, from its creation to its
+// deletion.
 func life(name, doc, resource string, state func(*series.View) (string, bool)) series.Definition {
 	end := series.Text(gone)
 	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: resource, Gone: &end, Value: func(v *series.View) (series.Value, bool) {
@@ -111,15 +113,16 @@ func count(name, doc, resource string, counts func(*series.View) bool) series.De
 
 func alive(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" }
 
-// owned says whether a ReplicaSet controls a pod that does not terminate.
+// isOwned reports whether a pod is controlled by a ReplicaSet and is not terminating.
 func owned(v *series.View) bool { return alive(v) && controls(v, "ReplicaSet") }
 
-// own says so of a pod that the script had nothing to do with.
+// isCreatedByReplicaSet reports whether a pod is owned and was neither created nor modified by the
+// script.
 func own(v *series.View) bool { return owned(v) && has(v, "") }
 
 func has(v *series.View, role string) bool { return v.Metadata.Labels[RoleLabel] == role }
 
-// controls says whether the object's controller is of that kind.
+// isControlledBy reports whether the object's controlling owner is of the given kind.
 func controls(v *series.View, kind string) bool {
 	for _, o := range v.Metadata.OwnerReferences {
 		if o.Controller && o.Kind == kind {

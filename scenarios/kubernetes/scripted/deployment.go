@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Deployment is the scenario deployment.
+// DeploymentScenario runs a user-defined script on a Deployment.
 type Deployment struct{ base }
 
 func (Deployment) Name() string { return "deployment" }
@@ -60,7 +60,7 @@ func (d deploymentModel) do(m move, version string) error {
 	switch m.verb {
 	case Scale:
 		d.Scale(m.n)
-		return checkSize(m.n, workload.MostReplicas*3/2) // a search adds half
+		return checkSize(m.n, workload.MostReplicas*3/2) // a search may scale up by half
 	case Break:
 		d.Limit(version, 0)
 	default:
@@ -138,7 +138,7 @@ func (d deploymentModel) key(in scenario.Input, c *course, all series.Window) ju
 
 func (p *deploymentParams) actor(st *driver.Stage) actor {
 	kept := p.Deployment
-	// The model keeps old ReplicaSets; their end is for the scenario revisions.
+	// Keep all old ReplicaSets, as the model does. The scenario "revisions" tests their cleanup.
 	kept.RevisionHistoryLimit = max(kept.RevisionHistoryLimit, len(p.Script))
 	return deploymentActor{&workload.Script{Deployment: kept, Stage: st}}
 }

@@ -1,5 +1,5 @@
-// Package scripted is the scenarios deployment and statefulset: any script on a workload of
-// Kubernetes' own, and the search for the shortest script after which something goes wrong.
+// Package scripted implements the scenarios deployment and statefulset, which run a user-defined
+// script on a workload. It also searches for the shortest script that causes a fault.
 package scripted
 
 import (
@@ -11,18 +11,18 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// The verbs of a script. Those that end in N take a number.
+// The moves that a script can contain. Those that end in N take a number.
 const (
 	Update    = "update"
-	BadUpdate = "bad update" // to a version whose pods never become ready
-	RollBack  = "roll back"  // to the template before this one
-	Break     = "break"      // the pods of the template's version are not ready any more, for good
+	BadUpdate = "bad update" // update to a version whose pods never become ready
+	RollBack  = "roll back"  // return to the previous template
+	Break     = "break"      // make the current version's pods permanently unready
 	Scale     = "scale N"
 	Partition = "partition N"
-	Delete    = "delete N" // the pod at an ordinal
+	Delete    = "delete N" // delete the pod at an ordinal
 )
 
-// Vocabulary is the moves that a search makes, for people.
+// SearchMovesHelp lists the moves that a search tries, for display to users.
 const Vocabulary = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
 
 type move struct {

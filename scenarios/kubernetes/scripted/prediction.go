@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Guards says what each guard limits.
+// Guards describes the outage and shortfall guards.
 func (base) Guards() map[string]string {
 	return map[string]string{
 		workload.Gap:   workload.GapSentence,
@@ -19,7 +19,7 @@ func (base) Guards() map[string]string {
 	}
 }
 
-// Predict plays the script on the model.
+// Predict simulates the script on the model.
 func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
 	c, err := courseOf(in.Params, in.Versions)
 	if err != nil {
@@ -49,7 +49,7 @@ func (b base) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// least is how few pods are ready after the move.
+// lowestReady returns the lowest number of ready pods during the phase.
 func (l leg) least() int {
 	n := min(l.answer.ready(), l.rest.ready())
 	if l.dip.by.Line > 0 {
@@ -78,7 +78,7 @@ func (c *course) chart(all series.Window) judge.Chart {
 	return judge.Chart{Window: all, Panels: []judge.Panel{ready, live}}
 }
 
-// pods checks those at the end of a window.
+// podCountsCheck checks the ready and existing pods of each version at the end of a window.
 type pods struct {
 	want   census
 	window series.Window

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Plot is the parameters that say what happens.
+// ScriptParams holds the script and its timing.
 type Plot struct {
 	Script  []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
 	Startup scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
@@ -23,10 +23,10 @@ func defaultPlot(script ...string) Plot {
 
 func (p *Plot) plot() *Plot { return p }
 
-// subject is the parameters of either scenario.
+// scenarioParams is implemented by the parameters of both scenarios.
 type subject interface {
 	plot() *Plot
-	// size is the replicas at the start, and what the change of a pod takes beside its start-up.
+	// size returns the initial replica count, and the time to replace a pod excluding its startup.
 	size() (replicas int, pod time.Duration)
 	model(versions map[string]string) (model, error)
 	actor(st *driver.Stage) actor
@@ -34,7 +34,7 @@ type subject interface {
 
 const mostMoves = 20
 
-// courseOf plays the script. The error names the parameter or the move that cannot be.
+// simulate runs the script on the model. An error names the invalid parameter or move.
 func courseOf(params any, versions map[string]string) (*course, error) {
 	s := params.(subject)
 	if n := len(s.plot().Script); n == 0 || n > mostMoves {
@@ -64,7 +64,7 @@ func played(s subject, versions map[string]string, script []string) (*course, er
 	return c, nil
 }
 
-// base is what the scenarios share.
+// base implements the methods that both scenarios share.
 type base struct{}
 
 func (base) Needs(any) cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedReadiness} }
@@ -76,10 +76,10 @@ func (base) Check(params any, versions map[string]string) error {
 	return err
 }
 
-// Exclusive says so for large workloads.
+// Exclusive reports whether the workload is large enough to need a dedicated cluster.
 func (base) Exclusive(params any) bool { return workload.Crowd(greatest(params.(subject))) }
 
-// greatest is the most replicas of a script.
+// maxReplicas returns the largest replica count that the script reaches.
 func greatest(s subject) int {
 	n, _ := s.size()
 	for _, text := range s.plot().Script {
@@ -90,7 +90,7 @@ func greatest(s subject) int {
 	return n
 }
 
-// Expected takes the pods of a move to come in four rounds.
+// ExpectedDuration assumes that each move replaces the pods in four batches.
 func (base) Expected(params any) time.Duration {
 	s := params.(subject)
 	_, pod := s.size()

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// An actor makes moves on a real workload.
+// An actor applies moves to a workload in a cluster.
 type actor interface {
 	Deploy(ctx context.Context, version string) error
 	do(ctx context.Context, l leg) error
@@ -20,12 +20,12 @@ type actor interface {
 	Finish(ctx context.Context, quiet time.Duration) error
 }
 
-// steps are the two of the i-th leg.
+// steps returns the window formed by the two steps of the i-th phase.
 func (l leg) steps(i int) series.Window {
 	return series.Window{From: fmt.Sprintf("%d %s", i+1, l.move), To: fmt.Sprintf("%d pods become ready", i+1)}
 }
 
-// Script makes each move, and waits for the pods that the model has then.
+// Script applies each move and waits for the pod counts that the model predicts.
 func (base) Script(ctx context.Context, params any, st *driver.Stage) error {
 	c, err := courseOf(params, st.Versions)
 	if err != nil {
@@ -38,7 +38,7 @@ func (base) Script(ctx context.Context, params any, st *driver.Stage) error {
 	if err := r.Deploy(ctx, workload.V1); err != nil {
 		return err
 	}
-	if err := r.Still(ctx, r.limit); err != nil { // ReplicaSets are ordered by the second of their birth
+	if err := r.Still(ctx, r.limit); err != nil { // ReplicaSets are ordered by creation time, in whole seconds
 		return err
 	}
 	for i, l := range c.legs {
@@ -78,7 +78,7 @@ func (r run) ready(ctx context.Context, l leg) error {
 	return r.await(ctx, l.rest)
 }
 
-// await waits until the controller rests with these pods.
+// await waits until the controller is idle with the given pod counts.
 func (r run) await(ctx context.Context, want census) error {
 	for begin := r.st.Clock.Now(); r.st.Clock.Since(begin) < r.limit; {
 		there := r.has(want)
@@ -89,7 +89,7 @@ func (r run) await(ctx context.Context, want census) error {
 	return fmt.Errorf("pods %s: %w within %s", want, driver.ErrNotReached, r.limit)
 }
 
-// has says whether these are the pods, and none terminates.
+// has reports whether the current pods match want and none is terminating.
 func (r run) has(want census) bool {
 	now := make(census, len(r.versions))
 	for _, o := range r.st.Recorder.Objects(workload.Pods, r.st.Namespace) {

@@ -12,36 +12,39 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// What can go wrong, beside the guards.
+// Faults that a search can find, in addition to guard violations.
 const (
-	// Stuck: the template is good, and the controller does not get there.
+	// FaultStuck means that the desired template is healthy, but the controller never completes its
+	// rollout.
 	Stuck = "stuck"
-	// Otherwise: two releases come to rest with other pods.
+	// FaultDiverged means that two Kubernetes releases end up with different pod counts.
 	Otherwise = "otherwise"
 )
 
-// Usual is what a search looks for, with its limits.
+// DefaultSearchLimits returns the faults that a search looks for by default, with their limits.
 func Usual() map[string]float64 {
 	return map[string]float64{workload.Gap: 0, workload.Short: 0, Stuck: 0}
 }
 
-// A Search is about checked parameters of either scenario, whose script is what it looks for.
-// With two Releases of Kubernetes it looks for what the second does and the first does not.
+// A Search looks for scripts that cause faults. Params must be validated parameters of either
+// scenario. With two Kubernetes Releases, it looks for faults that only the second one has.
 type Search struct {
 	Params   any
 	Releases []string
 	Limits   map[string]float64
 }
 
-// A Kind tells faults apart: what goes wrong, after which verb, and where that is decided.
+// FaultKind identifies a fault by its type, the move that triggers it, and the responsible source
+// location.
 type Kind struct {
 	What, verb string
 	By         sourceref.Basis
 }
 
-// Run looks at all scripts of up to so many moves, or for as long as the context lasts.
+// Run tries all scripts with up to the given number of moves, or stops when ctx ends.
 func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Kind] {
-	// A state is the script that leads to it: they are few, and soon played again.
+	// A state is stored as the script that leads to it, since scripts are short and fast to
+	// simulate again.
 	type state struct {
 		script []string
 		form   string
@@ -67,7 +70,7 @@ func (s Search) moves(c *course) []move {
 	return append([]move{{verb: Update}, {verb: BadUpdate}, {verb: RollBack}, {Scale, n + (n+1)/2}, {Scale, n}, {Scale, n / 2}, {verb: Break}}, c.more()...)
 }
 
-// play is the course on each release, nil if a move cannot be made.
+// simulateReleases simulates the script on each release. It returns nil if a move is impossible.
 func (s Search) play(script []string) (on []*course) {
 	for _, release := range s.Releases {
 		c, err := played(s.Params.(subject), map[string]string{scenario.Kubernetes: release}, script)
@@ -81,7 +84,8 @@ func (s Search) play(script []string) (on []*course) {
 
 var versionName = regexp.MustCompile(`v\d+`)
 
-// form knows a version by its place among those that still matter, and by whether it is good.
+// stateKey identifies a state for deduplication. It replaces each version name with its rank among
+// the versions still in use and whether it is healthy.
 func form(on []*course) string {
 	c := on[0]
 	text := fmt.Sprintln(c.template, c.previous)
@@ -95,7 +99,7 @@ func form(on []*course) string {
 	})
 }
 
-// faults are those of the last move.
+// faults returns the faults that the last move caused.
 func (s Search) faults(on []*course) []Kind {
 	old, c := on[0], on[len(on)-1]
 	out := s.wrong(c)
@@ -112,8 +116,8 @@ func (s Search) faults(on []*course) []Kind {
 	return out
 }
 
-// wrong is what the controller does wrong after the last move. Pods that the script itself
-// takes are no fault.
+// controllerFaults returns the controller's faults after the last move. Pods that the script itself
+// removes do not count.
 func (s Search) wrong(c *course) (out []Kind) {
 	l := c.back(0)
 	for _, g := range []struct {
@@ -136,16 +140,16 @@ func (l leg) stays() string {
 	return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.rest)
 }
 
-// Has says whether that goes wrong after the script.
+// HasFault reports whether the script causes the given fault.
 func (s Search) Has(what string, script []string) bool {
-	if what != Otherwise { // whatever an earlier release does
+	if what != Otherwise { // ignore how the earlier release behaves
 		s.Releases = s.Releases[len(s.Releases)-1:]
 	}
 	on := s.play(script)
 	return on != nil && slices.ContainsFunc(s.faults(on), func(k Kind) bool { return k.What == what })
 }
 
-// Says is a sentence about what was found after a script.
+// DescribeFault returns a one-sentence description of a fault that the script causes.
 func (s Search) Says(what string, script []string) string {
 	on := s.play(script)
 	l := on[len(on)-1].back(0)

@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// StatefulSet is the scenario statefulset.
+// StatefulSetScenario runs a user-defined script on a StatefulSet.
 type StatefulSet struct{ base }
 
 func (StatefulSet) Name() string { return "statefulset" }
@@ -32,7 +32,7 @@ func (StatefulSet) Defaults() any {
 	return &statefulParams{workload.DefaultStatefulSet(3), defaultPlot(BadUpdate, RollBack, "delete 2")}
 }
 
-// mostOrdinals leaves the greatest set that can be asked for room to grow.
+// maxOrdinals leaves room to scale up the largest StatefulSet that the parameters allow.
 const mostOrdinals = 100
 
 type statefulParams struct {
@@ -74,7 +74,7 @@ func (s statefulModel) do(m move, version string) error {
 	case Break:
 		for ordinal, pod := range s.Pods() {
 			if pod.Revision == version && pod.Ready {
-				_ = s.Tell(statefulset.Unready, ordinal) // any ready pod can
+				_ = s.Tell(statefulset.Unready, ordinal) // cannot fail for a ready pod
 			}
 		}
 	default:
@@ -89,7 +89,7 @@ func (s statefulModel) settle(good []string) (out dip) {
 	trace := s.Trace()
 	before := trace.Start
 	for _, row := range trace.Rows {
-		// Which pods go when a set shrinks is not the controller's choice.
+		// Ignore scale-down: the controller has no choice of which pods to remove.
 		if row.ReadyPods() < before.ReadyPods() && row.Why == statefulset.WhyUpdate {
 			out = out.or(dip{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdate)})
 		}
@@ -164,7 +164,7 @@ func (a statefulActor) do(ctx context.Context, l leg) error {
 	return a.Apply(ctx, l.template)
 }
 
-// Still waits until the controller has seen the last move, and nothing changes.
+// WaitIdle waits until the controller has observed the last move and nothing changes.
 func (a statefulActor) Still(ctx context.Context, limit time.Duration) error {
 	var set appsv1.StatefulSet
 	if err := a.Stage.Client.Get(ctx, client.ObjectKey{Namespace: a.Stage.Namespace, Name: workload.Name}, &set); err != nil {

@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// order: one order only is possible, for every pass deletes from the highest
-// ordinal down and none begins before those that are down are back.
+// deletionOrderClaim claims the order in which pods are deleted. Only one order is possible: each
+// reconcile deletes from the highest ordinal down, and only after the unavailable pods are back.
 func (k key) order() judge.Claim {
 	going := k.played.going()
 	of := make([]string, k.Replicas)
@@ -35,7 +35,7 @@ func (k key) order() judge.Claim {
 	}
 }
 
-// ordinals writes them as a sequence.
+// formatOrdinals formats a sequence of deleted ordinals.
 func ordinals(of []int) string {
 	if len(of) == 0 {
 		return "no pod leaves"
@@ -43,7 +43,7 @@ func ordinals(of []int) string {
 	return "leaving: " + strings.Trim(strings.ReplaceAll(fmt.Sprint(of), " ", " → "), "[]")
 }
 
-// ordinals: the revisions that each ordinal has, one pod after the other.
+// ordinalClaims claims the sequence of pod versions at each ordinal.
 func (k key) ordinals() []judge.Claim {
 	var out []judge.Claim
 	for i := range k.Replicas {
@@ -63,7 +63,7 @@ func (k key) ordinals() []judge.Claim {
 	return out
 }
 
-// kept are the partitions below which pods are counted.
+// protectedPartitions returns the partitions below which pods must stay untouched.
 func (p *Params) kept() []int {
 	var out []int
 	if n := min(p.Partition, p.Replicas); n > 0 {
@@ -75,7 +75,7 @@ func (p *Params) kept() []int {
 	return out
 }
 
-// lowest is the lowest partition of the run.
+// lowestPartition returns the lowest partition of the run.
 func (p *Params) lowest() int {
 	if p.Stuck != None || p.ThenPartition == None {
 		return p.Partition
@@ -83,7 +83,8 @@ func (p *Params) lowest() int {
 	return min(p.Partition, p.ThenPartition)
 }
 
-// below: what the partition protects is never touched, at first and for good.
+// partitionClaims claims that pods below the initial partition are untouched until it is lowered,
+// and that pods below the lowest partition are never touched.
 func (k key) below() []judge.Claim {
 	var out []judge.Claim
 	for i, n := range k.kept() {
@@ -107,12 +108,12 @@ func (k key) below() []judge.Claim {
 	return out
 }
 
-// sure is from which start-up time on all that one pass deletes is down at once:
-// the calls of a pass follow each other in milliseconds.
+// minOverlapStartup is the startup time from which all pods deleted in one reconcile are certain to
+// be down at the same time. The calls of a reconcile are milliseconds apart.
 const sure = 200 * time.Millisecond
 
-// leastReady: what may be down at once is, where more than one may. One pod that
-// is deleted is down in any case.
+// minReadyClaim claims the minimum number of ready pods. With a very short startup time it claims
+// only a lower bound, because one pod may be back before the next is deleted.
 func (k key) leastReady() judge.Claim {
 	least := float64(k.played.trace.LeastReady())
 	high := least
@@ -126,7 +127,8 @@ func (k key) leastReady() judge.Claim {
 	}
 }
 
-// most: a StatefulSet has no surge. The status is read, which is there without pods too.
+// noSurgeClaim claims that a StatefulSet never has extra pods. It reads status.replicas, which
+// exists even without pods.
 func (k key) most() judge.Claim {
 	return judge.Claim{
 		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas", Basis: k.basis(statefulset.RuleMissing),
@@ -136,7 +138,8 @@ func (k key) most() judge.Claim {
 	}
 }
 
-// moves: every create and delete is an action of a pass over what it can have seen.
+// controllerActionsClaim claims that every pod creation and deletion is one that the controller
+// would make, given a state that it could have observed.
 func (k key) moves() judge.Claim {
 	of := append([]string{}, ofSet...)
 	for i := range k.Replicas {
@@ -153,7 +156,8 @@ func (k key) moves() judge.Claim {
 	}
 }
 
-// field: without its gate the API server drops maxUnavailable without a word.
+// maxUnavailableClaim claims the stored value of maxUnavailable. The API server silently drops the
+// field if its feature gate is off.
 func (k key) field() judge.Claim {
 	want := workload.Unset
 	if k.stores {
@@ -165,7 +169,7 @@ func (k key) field() judge.Claim {
 	}
 }
 
-// rest is what the status says at the end of a window.
+// statusClaims claims the StatefulSet's status at the end of a window.
 func (k key) rest(id string, window series.Window, s state) []judge.Claim {
 	final := func(what, sentence, of string, want float64, words func(string) string, rules ...statefulset.Rule) judge.Claim {
 		return judge.Claim{
@@ -184,7 +188,7 @@ func (k key) rest(id string, window series.Window, s state) []judge.Claim {
 	}
 }
 
-// stuck: the pod that is not ready, and what rolling the template back does to it.
+// stuckPodClaims claims the state of the unready pod before and after the template is rolled back.
 func (k key) stuck() []judge.Claim {
 	rolledBack := series.Window{From: StepRollback, To: StepNoHelp}
 	at := func(id, sentence string, s state, window series.Window) judge.Claim {
@@ -209,7 +213,7 @@ func (k key) stuck() []judge.Claim {
 		Basis: k.basis(append(k.updating(), statefulset.RuleBudget)...),
 		Check: judge.Quiet{
 			Of: pods, For: k.Quiet.Std(), Window: rolledBack,
-			Proof: &judge.Proof{ // the controller makes the pod anew, so it was there all the time
+			Proof: &judge.Proof{ // recreating the pod proves that the controller was alive
 				Cond:   judge.Cond{Series: workload.VersionAt(k.Stuck), Op: judge.Equal, Value: series.Text(workload.V1)},
 				Window: series.Window{From: StepByHand, To: workload.StepSettle},
 			},
@@ -217,7 +221,7 @@ func (k key) stuck() []judge.Claim {
 	})
 }
 
-// quiet: nothing moves for a while after the end, and the controller lives.
+// steadyStateClaim claims that nothing changes after the script, while the controller is alive.
 func (k key) quiet() judge.Claim {
 	of := []string{workload.Completed, workload.Updated, workload.StatusReplicas}
 	for i := range k.Replicas {

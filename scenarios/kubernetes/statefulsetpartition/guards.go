@@ -8,12 +8,12 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Unready is the guard on pods that are down at once, and its series.
+// UnreadyGuard names the guard, and its series, on pods that are unready at the same time.
 const Unready = "unready"
 
 var _ scenario.GuardNames = Scenario{}
 
-// Guards says what the guard limits.
+// Guards describes the guard on unready pods.
 func (Scenario) Guards() map[string]string {
 	return map[string]string{Unready: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs"}
 }
@@ -29,7 +29,7 @@ func (k key) guard(limits map[string]float64) judge.Guard {
 		ID: Unready, Sentence: Scenario{}.Guards()[Unready], Series: Unready, Limit: judge.LimitOf(limits, Unready, 1), Window: Drilled,
 		Basis: k.basis(append(k.updating(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
 	}
-	// Of several that may be down at once, one may be back before the next goes.
+	// With a short startup time, one pod may be back before the next is deleted.
 	if worst := k.Replicas - k.played.trace.LeastReady(); worst <= 1 || k.Startup.Std() >= sure {
 		g.Expected = new(float64(worst))
 	}

@@ -10,20 +10,20 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Drilled is the part of the run that claims speak of.
+// ClaimWindow is the part of a run that the claims cover: from the update to the quiet period.
 var Drilled = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
 
-// key makes the claims from one run of the model.
+// claimBuilder builds the claims from one run of the model.
 type key struct {
 	*Params
 	rules  statefulset.Rules
 	spec   statefulset.Spec
 	played played
-	stores bool // the API server keeps maxUnavailable
+	stores bool // the API server keeps the field
 }
 
-// Predict plays the model once: the order of deletions, the revisions of each
-// ordinal and how few are ready are the same in all runs, which a test draws.
+// Predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
+// number of ready pods are the same in all runs, as a randomized test verifies.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := in.Params.(*Params)
 	rules, spec := p.Model(in.Versions)
@@ -61,7 +61,7 @@ func (k key) basis(rules ...statefulset.Rule) []string {
 	return out
 }
 
-// updating are the rules that delete pods for an update.
+// updateRules returns the model rules that delete pods during an update.
 func (k key) updating() []statefulset.Rule {
 	if k.ordered() {
 		return []statefulset.Rule{statefulset.RuleOrdered, statefulset.RuleUpdate}
@@ -69,7 +69,7 @@ func (k key) updating() []statefulset.Rule {
 	return []statefulset.Rule{statefulset.RuleBroken, statefulset.RuleUpdateParallel}
 }
 
-// staging is the time until the update is at the partition, or stuck.
+// firstPhaseWindow covers the update until it reaches the partition or gets stuck.
 func (k key) staging() series.Window {
 	w := series.Window{From: workload.StepUpdate, To: StepStaged}
 	if k.Stuck != None {
@@ -93,7 +93,7 @@ func chart() judge.Chart {
 	}
 }
 
-// table is the model's run, one row for each event.
+// table shows the model's run, with one row per event.
 func (k key) table() judge.Table {
 	t := judge.Table{
 		Title: "one run of the model: ? is a pod that is not ready, - one that terminates",

@@ -1,7 +1,5 @@
-// Package statefulsetpartition is the scenario statefulset-partition: a
-// StatefulSet is updated from the highest ordinal down to a partition, and then
-// the partition is lowered. Or one of the new pods never becomes ready, and
-// rolling the template back does not help it.
+// Package statefulsetpartition implements the statefulset-partition scenario, which tests
+// partitioned rolling updates of a StatefulSet.
 package statefulsetpartition
 
 import (
@@ -13,10 +11,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// None is for an ordinal or a partition that there is not.
+// None means that an ordinal or partition parameter is not set.
 const None = -1
 
-// Params are the scenario's parameters.
+// Params holds the parameters of the statefulset-partition scenario.
 type Params struct {
 	workload.StatefulSet
 	ThenPartition int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
@@ -25,7 +23,9 @@ type Params struct {
 	Quiet         scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
 }
 
-// Scenario is statefulset-partition.
+// Scenario updates a StatefulSet from the highest ordinal down to a partition and then lowers the
+// partition. Alternatively, one new pod never becomes ready, and the scenario checks whether
+// rolling back the template replaces it.
 type Scenario struct{}
 
 var _ scenario.Scenario = Scenario{}
@@ -65,11 +65,11 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// ordered says whether pods wait for those below them.
+// isOrdered reports whether the pod management policy is OrderedReady.
 func (p *Params) ordered() bool { return p.Policy != string(statefulset.Parallel) }
 
-// rest is how long nothing must move where pods start up meanwhile: no pod that
-// is to become ready takes longer, with as much again for the machine.
+// idleTime returns how long nothing must change before the StatefulSet counts as idle. It allows
+// twice the time to replace a pod, in case the machine is busy.
 func (p *Params) rest() time.Duration {
 	return 2*(p.Startup.Std()+p.Linger.Std()) + time.Second
 }

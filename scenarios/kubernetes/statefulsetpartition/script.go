@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of this scenario alone.
+// Step names of the statefulset-partition scenario.
 const (
 	StepStaged   = "down to the partition"
 	StepLower    = "move the partition"
@@ -18,8 +18,8 @@ const (
 	StepByHand   = "delete the stuck pod by hand"
 )
 
-// Script deploys v1 and updates it to v2 down to the partition; then it lowers the
-// partition, or rolls the template back and at last deletes the stuck pod.
+// Script deploys v1 and updates it to v2 down to the partition. It then either lowers the
+// partition, or rolls back the template and deletes the stuck pod.
 func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	r := run{p, workload.StatefulScript{StatefulSet: p.StatefulSet, Stage: st}, 2*s.Expected(params) + workload.ControlLimit}
@@ -37,15 +37,15 @@ func (s Scenario) Script(ctx context.Context, params any, st *driver.Stage) erro
 	return workload.InOrder(ctx, acts...)
 }
 
-// run is a script under way.
+// scriptRun holds the state of one run of the script.
 type run struct {
 	p     *Params
 	w     workload.StatefulScript
 	limit time.Duration
 }
 
-// update changes the template. The name of a pod stays, so the stuck one is
-// refused at v2 only.
+// update changes the template to v2. StatefulSet pods keep their names, so the stuck pod is kept
+// unready at v2 only.
 func (r run) update(ctx context.Context) error {
 	ready := r.w.Stage.Readiness
 	if r.p.Stuck != None {
@@ -62,20 +62,20 @@ func (r run) lower() []workload.Act {
 	if r.p.ThenPartition == None {
 		return append(acts, r.updated(workload.StepSettle, workload.V2, staged))
 	}
-	lowered := max(staged, r.p.Replicas-r.p.ThenPartition) // raising it takes nothing back
+	lowered := max(staged, r.p.Replicas-r.p.ThenPartition) // raising the partition reverts no pod
 	return append(acts,
 		r.w.Step(StepLower, func(ctx context.Context) error { return r.w.MovePartition(ctx, r.p.ThenPartition) }),
 		r.updated(workload.StepSettle, workload.V2, lowered),
 	)
 }
 
-// updated is a step that waits until so many pods are at a version.
+// waitUpdatedStep returns a step that waits until the given number of pods are at a version.
 func (r run) updated(step, version string, pods int) workload.Act {
 	return r.w.Step(step, func(ctx context.Context) error { return r.w.Updated(ctx, version, pods, r.limit) })
 }
 
-// rollback waits where nothing can be waited for until nothing moves: which pods
-// move at all is what the claims are about.
+// rollback returns the steps for a stuck update. They wait until nothing changes, instead of for a
+// specific state, because the claims are about which pods change.
 func (r run) rollback() []workload.Act {
 	return []workload.Act{
 		r.w.Step(StepStuck, func(ctx context.Context) error {

@@ -13,26 +13,29 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// A model is a workload with its controller.
+// workloadModel simulates a workload and its controller.
 type model interface {
 	verbs() []string
-	// do makes a move, after which the template is of that version.
+	// do applies a move. The version is that of the pod template after the move.
 	do(m move, version string) error
-	// settle lets the controller come to rest, while pods of the good versions become ready.
+	// settle runs the controller until it is idle. Only pods of the good versions become ready.
 	settle(good []string) dip
 	pods(version string) count
-	// floor is how many pods the strategy leaves ready.
+	// minReady returns the number of pods that the update strategy must keep ready.
 	floor() int
-	// pending says whether the controller has not reached what the spec asks for, and where it decides that.
+	// pending reports whether the workload has not reached its spec, and returns the controller
+	// source location that decides this.
 	pending() (bool, sourceref.Basis)
-	// form is all that its future depends on, and more the moves that a search makes of this kind only.
+	// stateKey encodes all state that affects future behaviour. extraMoves returns the search moves
+	// that apply only to this kind of workload.
 	form() string
 	more() []move
-	// key is the series of its pods, and the claims that hold of any script.
+	// basePrediction returns the pod series and the claims that hold for any script.
 	key(in scenario.Input, c *course, all series.Window) judge.Prediction
 }
 
-// A dip is how few ready pods the controller left when it took some; by is empty if it took none.
+// lowPoint is the lowest number of ready pods after the controller removed some. Its source is
+// empty if the controller removed none.
 type dip struct {
 	ready int
 	by    sourceref.Basis
@@ -47,7 +50,7 @@ func (d dip) or(other dip) dip {
 
 type count struct{ ready, live int }
 
-// census is the pods of v1, v2 and so on.
+// podCounts holds the pod counts of v1, v2 and so on.
 type census []count
 
 func version(i int) string { return fmt.Sprintf("v%d", i+1) }
@@ -72,11 +75,12 @@ func (c census) ready() (n int) {
 	return n
 }
 
-// A leg is a move and what follows. No pod becomes ready before the controller has answered
-// the move, as none does that takes seconds to start: so each leg has one end.
+// A phase is one move and its consequences. No pod becomes ready until the controller has reacted
+// to the move, as with pods that take seconds to start. This makes the end state of each phase
+// deterministic.
 type leg struct {
 	move
-	// template is the version that is wanted then, good are those whose pods become ready.
+	// template is the desired version, and good lists the versions whose pods become ready.
 	template     string
 	good         []string
 	answer, rest census
@@ -86,7 +90,7 @@ type leg struct {
 	decided      sourceref.Basis
 }
 
-// A course is a script on a model.
+// A simulation is a script run on a workload model.
 type course struct {
 	model
 	versions, good     []string
@@ -95,7 +99,7 @@ type course struct {
 	legs               []leg
 }
 
-// begin brings v1 up.
+// newSimulation returns a simulation in which v1 is fully deployed.
 func begin(m model) *course {
 	c := &course{model: m, versions: []string{workload.V1}, good: []string{workload.V1}, template: workload.V1}
 	c.settle(c.good)
@@ -103,7 +107,7 @@ func begin(m model) *course {
 	return c
 }
 
-// back is the leg so many before the last.
+// phaseFromEnd returns the n-th phase before the last one, or the initial state if there is none.
 func (c *course) back(n int) leg {
 	if n >= len(c.legs) {
 		return c.start

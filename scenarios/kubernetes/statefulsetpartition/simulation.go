@@ -5,18 +5,18 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// played is one run of the model: what all runs have in common, since the order
-// of deletions does not depend on which pod becomes ready when.
+// simulation is one run of the model. It represents all runs, because the order of deletions does
+// not depend on when pods become ready.
 type played struct {
 	trace statefulset.Trace
-	// staged is the set where the update reached the partition, or was stuck;
-	// held is it where the rollback comes to rest; final the end.
+	// afterUpdate is the state when the update reaches the partition or gets stuck, afterRollback
+	// is the idle state after the rollback, and final is the state at the end.
 	staged, held, final state
-	// byHand says that the stuck pod is still at v2 after the rollback.
+	// needsManualDelete is true if the stuck pod is still at v2 after the rollback.
 	byHand bool
 }
 
-// state is a set at rest.
+// snapshot is the state of an idle StatefulSet and its pods.
 type state struct {
 	set  statefulset.Set
 	pods map[int]statefulset.Pod
@@ -39,13 +39,13 @@ func (s state) count(revision string) int {
 
 func (s state) completed() bool { return s.set.Current == s.set.Template }
 
-// settle brings a world to its next rest.
+// A settleFunc runs the model until it is idle.
 type settle func(w *statefulset.World, stuck func(ordinal int, revision string) bool)
 
-// inOrder lets pods become ready in the order in which they are made.
+// settleInOrder makes pods ready in the order of their creation.
 func inOrder(w *statefulset.World, stuck func(int, string) bool) { w.Settle(stuck) }
 
-// play does what the script does.
+// simulate runs the script's steps on the model.
 func (p *Params) play(rules statefulset.Rules, spec statefulset.Spec, settle settle) played {
 	w := statefulset.NewWorld(rules, spec, workload.V1)
 	stuck := func(ordinal int, revision string) bool { return revision == workload.V2 && ordinal == p.Stuck }
@@ -61,7 +61,7 @@ func (p *Params) play(rules statefulset.Rules, spec statefulset.Spec, settle set
 		out.held = at(w)
 		out.byHand = out.held.pods[p.Stuck].Revision == workload.V2
 		if out.byHand {
-			_ = w.Tell(statefulset.Terminating, p.Stuck) // it exists: it has a revision
+			_ = w.Tell(statefulset.Terminating, p.Stuck) // cannot fail: the pod exists
 			settle(w, stuck)
 		}
 	case p.ThenPartition != None:
@@ -72,7 +72,7 @@ func (p *Params) play(rules statefulset.Rules, spec statefulset.Spec, settle set
 	return out
 }
 
-// going are the pods that leave, in order, those deleted by hand included.
+// deletionOrder returns the ordinals of the deleted pods in order, including manual deletions.
 func (p played) going() []int {
 	var out []int
 	for _, row := range p.trace.Rows {

@@ -7,31 +7,31 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
-// source is a place in Kubernetes that the model of Deployments does not name.
+// source identifies a location in the Kubernetes source that the Deployment model does not cover.
 type source string
 
-// Places, with what is decided there.
+// Source locations, each with the behaviour that it implements.
 const (
-	release      source = "release"      // owned, and the selector does not match: the reference is taken away
-	ignore       source = "ignore"       // no owner, and the selector does not match: left alone
-	adoption     source = "adoption"     // no owner, and the selector matches: the reference is put in
-	manage       source = "manage"       // claimed pods against spec.replicas
-	victims      source = "victims"      // which pods are too many
-	counted      source = "counted"      // the status speaks of the pods before the pass's own creates and deletes
-	unmanaged    source = "unmanaged"    // a ReplicaSet that is being deleted makes no pods
-	statusOnly   source = "statusOnly"   // a Deployment that is being deleted writes its status only
-	finalizers   source = "finalizers"   // what a propagation policy puts on the object
-	unfinished   source = "unfinished"   // an object whose last finalizer goes is gone
-	dependents   source = "dependents"   // the owner is gone: those that it owned are looked at
-	collected    source = "default"      // no owner left: deleted, in the background
-	waiting      source = "waiting"      // the owner waits, and the object owns others: deleted in the foreground
-	blocking     source = "blocking"     // nothing left that blocks: the finalizer goes
-	orphaning    source = "orphaning"    // the references of all dependents go first
-	orphaned     source = "orphaned"     // and then the owner's finalizer
-	oldOnly      source = "oldOnly"      // old ReplicaSets only are cleaned up
-	afterRollout source = "afterRollout" // when the rollout is complete
-	byRevision   source = "byRevision"   // number, then creation, then name
-	past         source = "past"         // the old number goes into an annotation
+	release      source = "release"      // an owned pod that does not match is released
+	ignore       source = "ignore"       // an orphan that does not match is ignored
+	adoption     source = "adoption"     // an orphan that matches is adopted
+	manage       source = "manage"       // owned pods are compared with spec.replicas
+	victims      source = "victims"      // surplus pods are chosen for deletion
+	counted      source = "counted"      // the status counts pods as of the start of the reconcile
+	unmanaged    source = "unmanaged"    // a terminating ReplicaSet creates no pods
+	statusOnly   source = "statusOnly"   // a terminating Deployment only updates its status
+	finalizers   source = "finalizers"   // the propagation policy adds a finalizer
+	unfinished   source = "unfinished"   // removing the last finalizer deletes the object
+	dependents   source = "dependents"   // the dependents of a deleted owner are queued
+	collected    source = "default"      // an object without owners is deleted in the background
+	waiting      source = "waiting"      // foreground deletion propagates to dependents
+	blocking     source = "blocking"     // the finalizer is removed once no dependent blocks
+	orphaning    source = "orphaning"    // orphaning first removes the owner references
+	orphaned     source = "orphaned"     // and then removes the owner's finalizer
+	oldOnly      source = "oldOnly"      // only old ReplicaSets are cleaned up
+	afterRollout source = "afterRollout" // cleanup runs when the rollout is complete
+	byRevision   source = "byRevision"   // sorted by revision, creation time and name
+	past         source = "past"         // the old revision is saved in an annotation
 )
 
 const (
@@ -43,7 +43,8 @@ const (
 	store      = "staging/src/k8s.io/apiserver/pkg/registry/generic/registry/store.go"
 )
 
-// tags are those at which the lines were read, for the groups of the model.
+// tags lists the Kubernetes tags that the line numbers refer to, one for each version group of the
+// model.
 var tags = [4]string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
 var places = map[source]struct {
@@ -72,7 +73,7 @@ var places = map[source]struct {
 	past:         {deployer + "util/deployment_util.go", [4]int{271, 271, 271, 271}},
 }
 
-// sources are the places at the tag of a group.
+// sources formats the source locations for a version group.
 func sources(group deployment.Group, of ...source) []string {
 	i := slices.Index(deployment.Groups(), group)
 	if i < 0 {
@@ -85,10 +86,10 @@ func sources(group deployment.Group, of ...source) []string {
 	return out
 }
 
-// Places in kubectl, which is the same for every cluster.
+// Source locations in kubectl. They do not depend on the cluster's version.
 const (
 	rollback  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)"
 	whichOne  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)"
 	whenSame  = "k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:131 (v0.37.2)"
-	rolledOut = "rolled back" // :43
+	rolledOut = "rolled back" // rollback.go:43
 )

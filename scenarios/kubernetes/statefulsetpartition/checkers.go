@@ -10,13 +10,13 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// ofSet are the series of the set in a joint state; those of the pods follow.
+// statefulSetSeries lists the series that come first in each state. The pod series follow.
 var ofSet = []string{
 	workload.Replicas, workload.Partition, workload.Template,
 	workload.SpecObserved, workload.CurrentName, workload.UpdateName,
 }
 
-// Their positions.
+// Offsets of those series within a state.
 const (
 	atReplicas = iota
 	atPartition
@@ -27,14 +27,14 @@ const (
 	perSet
 )
 
-// walk turns joint states into the history that the model's checker reads.
+// actionChecker converts recorded states to events for the StatefulSet model's checker.
 type walk struct {
 	checker *statefulset.Checker
 	spec    statefulset.Spec
 	set     *statefulset.Set
 	pods    []podState
-	// names are the versions of the revisions by their names. The controller tells
-	// one with each status that speaks of the spec as it is.
+	// names maps revision names to template versions. Each status with a current observedGeneration
+	// provides one entry.
 	names map[string]string
 }
 
@@ -54,7 +54,7 @@ func (w *walk) next(values []series.Value) error {
 		now := parse(v.Text)
 		for _, e := range w.pods[i].events(now, i) {
 			if begin {
-				e.By = "set-up" // the pods of the beginning are nobody's move
+				e.By = "set-up" // the initial pods are not controller actions
 			}
 			if err := w.checker.See(e); err != nil {
 				return err
@@ -65,7 +65,7 @@ func (w *walk) next(values []series.Value) error {
 	return nil
 }
 
-// see takes the set as it is.
+// observeStatefulSet passes a change of the StatefulSet to the checker.
 func (w *walk) see(v []series.Value) error {
 	template, update := v[atTemplate].Text, v[atUpdate].Text
 	if v[atObserved].Num == 1 {
@@ -87,7 +87,8 @@ func (w *walk) see(v []series.Value) error {
 	return w.checker.See(statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
 }
 
-// podState is a state of workload.PodAt, taken apart; no version is no pod.
+// podState is a parsed value of the workload.PodStateAt series. An empty version means that there
+// is no pod.
 type podState struct {
 	version                            string
 	ready, terminating, failed, byHand bool
@@ -107,7 +108,7 @@ func parse(text string) podState {
 	return s
 }
 
-// events lead from one state of a pod to the next.
+// events returns the model events that turn state s into next.
 func (s podState) events(next podState, ordinal int) []statefulset.Event {
 	var out []statefulset.Event
 	add := func(kind statefulset.Kind, e statefulset.Event) {
@@ -144,7 +145,7 @@ func (s podState) events(next podState, ordinal int) []statefulset.Event {
 	return out
 }
 
-// moved says what the moves of a path were.
+// summarizeActions reports how many pods were deleted and created.
 func moved(states [][]series.Value) string {
 	made, deleted := 0, 0
 	for n, state := range states[1:] {
@@ -163,7 +164,7 @@ func moved(states [][]series.Value) string {
 	return fmt.Sprintf("%d pods deleted, %d made", deleted, made)
 }
 
-// left are the ordinals at which a pod does not live any more, in order.
+// deletedOrdinals returns the ordinals whose pods were deleted, in order.
 func left(states [][]series.Value) []int {
 	var out []int
 	for n, live := range states[1:] {
@@ -176,7 +177,7 @@ func left(states [][]series.Value) []int {
 	return out
 }
 
-// leaving walks along which pods live, and wants those that leave in one order.
+// deletionOrderChecker checks that pods are deleted in the predicted order.
 type leaving struct {
 	want []int
 	gone int

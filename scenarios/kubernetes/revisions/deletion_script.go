@@ -12,10 +12,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// StepDelete is the deletion of the Deployment.
+// StepDelete is the name of the step that deletes the Deployment.
 const StepDelete = "delete the Deployment"
 
-// policies of the API by the scenario's words.
+// policies maps the values of the "propagation" parameter to the API's policies.
 var policies = map[string]metav1.DeletionPropagation{
 	Background: metav1.DeletePropagationBackground,
 	Foreground: metav1.DeletePropagationForeground,
@@ -31,7 +31,7 @@ func (pl *play) delete() []workload.Act {
 	}
 }
 
-// remove deletes the Deployment and waits for the end of all that goes with it.
+// remove deletes the Deployment and waits until the deletion has cascaded.
 func (pl *play) remove(ctx context.Context) error {
 	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: pl.Stage.Namespace, Name: workload.Name}}
 	if err := pl.Stage.Client.Delete(ctx, d, client.PropagationPolicy(policies[pl.p.Propagation])); err != nil {
@@ -49,8 +49,8 @@ func (pl *play) remove(ctx context.Context) error {
 	return pl.rest(ctx)
 }
 
-// rest waits until nothing has changed for half a second. There may be no
-// Deployment any more to ask for what it has observed, as Still does.
+// waitIdle waits until nothing has changed for half a second. It does not check observedGeneration,
+// because the Deployment may be gone.
 func (pl *play) rest(ctx context.Context) error {
 	for _, resource := range []string{workload.Deployments, workload.ReplicaSets, workload.Pods} {
 		if err := pl.Stage.Still(ctx, resource, 500*time.Millisecond, pl.limit); err != nil {
@@ -60,8 +60,8 @@ func (pl *play) rest(ctx context.Context) error {
 	return nil
 }
 
-// again creates the Deployment once more: whether a controller takes it up says
-// whether the silence before was that of a controller that lived.
+// recreateDeployment creates the Deployment again. If the controller reacts, it was alive during
+// the preceding quiet period.
 func (pl *play) again(ctx context.Context) error {
 	d, err := pl.p.Deployment.Deployment(pl.Stage.Namespace, workload.V2)
 	if err != nil {
@@ -71,8 +71,7 @@ func (pl *play) again(ctx context.Context) error {
 	if err := pl.Stage.Client.Create(ctx, d); err != nil {
 		return fmt.Errorf("creating the Deployment again: %w", err)
 	}
-	// A new Deployment counts its generations from 1: what was written before is
-	// no measure for it.
+	// A new Deployment starts at generation 1, so the old script's last generation does not apply.
 	fresh := workload.Script{Deployment: pl.p.Deployment, Stage: pl.Stage}
 	return fresh.Settle(ctx, workload.V2, pl.limit)
 }

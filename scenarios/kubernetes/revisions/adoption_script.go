@@ -16,21 +16,21 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Steps of the act adopt alone.
+// Step names of the action adopt.
 const (
 	StepForeign = "create a pod with the template's labels"
 	StepStray   = "create a pod that the selector matches"
 	StepRelease = "take a label from a pod"
 )
 
-// RoleLabel marks the pods that the script has to do with. No selector reads it.
+// RoleLabel marks the pods that the script creates or modifies. No selector uses it.
 const RoleLabel = "reckon.dev/role"
 
-// Roles of pods. Foreign and Stray are also their names.
+// Values of RoleLabel. RoleForeign and RoleStray are also the pods' names.
 const (
-	Foreign  = "foreign"  // has every label of the template, and not pod-template-hash
-	Stray    = "stray"    // has that too, and no owner
-	Released = "released" // was created by the ReplicaSet, and lost the label app
+	Foreign  = "foreign"  // has the template's labels, but no pod-template-hash
+	Stray    = "stray"    // matches the ReplicaSet's selector, but has no owner
+	Released = "released" // created by the ReplicaSet; the script changed its app label
 )
 
 func (pl *play) adopt() []workload.Act {
@@ -42,7 +42,7 @@ func (pl *play) adopt() []workload.Act {
 	}
 }
 
-// foreign creates the pod, and waits until it is as ready as any other.
+// createForeignPod creates a pod that the selector does not match and waits until it is ready.
 func (pl *play) foreign(ctx context.Context) error {
 	if err := pl.create(ctx, Foreign, ""); err != nil {
 		return err
@@ -56,9 +56,8 @@ func (pl *play) foreign(ctx context.Context) error {
 	return pl.Still(ctx, pl.limit)
 }
 
-// stray creates the pod and waits until it is gone again. It is never ready, so
-// that it is the one that is too many, whenever the controller looks: of two
-// pods the one that is not ready goes first.
+// createStrayPod creates a pod that the selector matches and waits until it is deleted. The pod
+// never becomes ready, so the controller always picks it as the surplus pod.
 func (pl *play) stray(ctx context.Context) error {
 	sets, err := pl.objects(workload.ReplicaSets, ofVersion(workload.V1))
 	if err != nil {
@@ -71,7 +70,7 @@ func (pl *play) stray(ctx context.Context) error {
 	if err := pl.create(ctx, Stray, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
 		return err
 	}
-	// The answer to the create may be here before the watch has delivered the pod.
+	// The create call may return before the watch has delivered the pod.
 	if err := pl.Stage.Recorder.Sync(ctx, workload.Pods); err != nil {
 		return err
 	}
@@ -81,8 +80,8 @@ func (pl *play) stray(ctx context.Context) error {
 	return pl.Still(ctx, pl.limit)
 }
 
-// release takes the label app from a pod of the ReplicaSet, as one does to look
-// at a pod in peace, and waits for another in its place.
+// releasePod changes the app label of one of the ReplicaSet's pods, as users do to debug a pod, and
+// waits for its replacement.
 func (pl *play) release(ctx context.Context) error {
 	known, err := pl.objects(workload.Pods, everything)
 	if err != nil {
@@ -113,7 +112,7 @@ func (pl *play) release(ctx context.Context) error {
 	return pl.Still(ctx, pl.limit)
 }
 
-// create makes a pod from the template, which no controller owns.
+// create creates a pod from the Deployment's template, without an owner.
 func (pl *play) create(ctx context.Context, role, hash string) error {
 	d, err := pl.p.Deployment.Deployment(pl.Stage.Namespace, workload.V1)
 	if err != nil {
