@@ -11,15 +11,17 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// command finds the command between two states of a Rollout. One writes its own fields of
-// the status and nothing else; the controller, which writes them too, says more in the same write.
+// detectCommand returns the kubectl plugin command, if any, that explains the change between two
+// states of a Rollout, and the path of the field it wrote. A command changes only its own status
+// field. The controller writes the same fields, but always changes others in the same write.
 func command(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.Move, path []string, ok bool) {
 	a, b := was.Status.DeepCopy(), next.Status.DeepCopy()
 	word := ""
 	switch {
 	case !a.Abort && b.Abort:
 		word, a.Abort, path = rollout.Abort, true, []string{"status", "abort"}
-	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`): // the controller takes the field away
+	// the controller removes the field instead of writing false
+	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`):
 		word, a.Abort, path = rollout.Retry, false, []string{"status", "abort"}
 	case !a.PromoteFull && b.PromoteFull:
 		word, a.PromoteFull, path = rollout.PromoteFull, true, []string{"status", "promoteFull"}
@@ -31,13 +33,13 @@ func command(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.Mo
 		a.CurrentStepIndex = b.CurrentStepIndex
 	}
 	if len(b.PauseConditions) == 0 {
-		b.PauseConditions = a.PauseConditions // nil and none are the same
+		b.PauseConditions = a.PauseConditions // treat nil and empty as equal
 	}
 	return rollout.Move{Word: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
 }
 
-// skipped is the command that moved the index. The controller does so too, by one step
-// that is done and is no pause.
+// skipCommand returns the command that advanced the step index, or "" if the controller did. The
+// controller advances by one completed step that is not a pause.
 func skipped(was *v1alpha1.Rollout, to int32, others bool) string {
 	index, paused := *was.Status.CurrentStepIndex, len(was.Status.PauseConditions) > 0
 	switch {
@@ -53,25 +55,27 @@ func skipped(was *v1alpha1.Rollout, to int32, others bool) string {
 
 func compact(body json.RawMessage) string { return strings.ReplaceAll(string(body), " ", "") }
 
-// managed is an entry of metadata.managedFields.
+// managedFieldsEntry is an entry of metadata.managedFields.
 type managed struct {
 	Manager string         `json:"manager"`
 	Time    string         `json:"time"`
 	Fields  map[string]any `json:"fieldsV1"`
 }
 
-// others says whether somebody else than the controller wrote a field last.
+// writtenByOtherManager reports whether a manager other than the controller last wrote the field at
+// path.
 func others(body json.RawMessage, path ...string) bool {
 	who := writerOf(body, path...)
 	return who != "" && who != controllerOf(body)
 }
 
-// controllerOf is the name under which the controller writes.
+// controllerManager returns the controller's field manager name.
 func controllerOf(body json.RawMessage) string {
 	return writerOf(body, "status", "observedGeneration")
 }
 
-// writerOf is who wrote a field last, "" where managedFields do not say.
+// lastWriter returns the manager that last wrote the field at path, or "" if managedFields do not
+// show it.
 func writerOf(body json.RawMessage, path ...string) string {
 	if len(path) == 0 {
 		return ""
@@ -106,11 +110,11 @@ func managedBy(body json.RawMessage) []managed {
 			ManagedFields []managed `json:"managedFields"`
 		} `json:"metadata"`
 	}
-	_ = json.Unmarshal(body, &v) // what is no object was written by nobody
+	_ = json.Unmarshal(body, &v) // invalid JSON has no managers
 	return v.Metadata.ManagedFields
 }
 
-// has says whether the entry has a field, as fieldsV1 call it: "f:" and its name.
+// owns reports whether the entry includes the field at path. fieldsV1 prefixes each name with "f:".
 func (e managed) has(path ...string) bool {
 	at := e.Fields
 	for _, name := range path {

@@ -9,8 +9,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// A Live follows a Rollout while things happen. States of several kinds may come in any order,
-// as watches bring them. It is safe for concurrent use.
+// LiveTracker collects the object states of one Rollout while it changes. States of different
+// resources may arrive in any order. It is safe for concurrent use.
 type Live struct {
 	Namespace, Name string
 
@@ -18,7 +18,8 @@ type Live struct {
 	states []received
 }
 
-// Put takes in a state.
+// Add stores an object state that was received at the given time. It ignores duplicates and
+// unrelated objects.
 func (l *Live) Put(at time.Duration, o recording.Object) {
 	if !NewReader(l.Namespace, l.Name).Mine(o) {
 		return
@@ -33,14 +34,14 @@ func (l *Live) Put(at time.Duration, o recording.Object) {
 	}
 }
 
-// Len is how many states there are.
+// Len returns the number of stored states.
 func (l *Live) Len() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.states)
 }
 
-// Reader has read all that was taken in.
+// Replay returns a MoveDetector that has observed all stored states in resourceVersion order.
 func (l *Live) Reader() (*Reader, error) {
 	l.mu.Lock()
 	states := slices.Clone(l.states)

@@ -1,5 +1,6 @@
-// Package infer reads off the states of a Rollout's objects what was done to it: moves of
-// the scenario rollout, as if they had been its script.
+// Package infer reconstructs what was done to a Rollout from the recorded states of its objects.
+// The result is a script for the rollout scenario, so that an update that Reckon only watched can
+// be judged like one that it ran.
 package infer
 
 import (
@@ -21,17 +22,17 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// objects are the last states of a Rollout and of what belongs to it. States themselves
-// are never changed, so that a copy is a moment that stays.
+// snapshot holds the latest state of a Rollout and its related objects. The stored states are never
+// modified, so a shallow clone preserves a point in time.
 type objects struct {
 	rollout *v1alpha1.Rollout
-	// body is the Rollout as it was recorded, rv its version.
+	// body is the Rollout's recorded JSON, and rv is its resourceVersion.
 	body json.RawMessage
 	rv   uint64
-	// sets are its ReplicaSets by name, routes what its traffic goes by, by resource and name.
+	// sets holds the ReplicaSets by name. routes holds the routing objects by "resource/name".
 	sets   map[string]*appsv1.ReplicaSet
 	routes map[string]*series.View
-	// workloads are Deployments by name: a Rollout may refer to one for its template.
+	// workloads holds Deployments by name, because a Rollout's workloadRef may name one.
 	workloads map[string]json.RawMessage
 }
 
@@ -46,10 +47,10 @@ func (o objects) copy() objects {
 
 const workloads = "deployments.apps"
 
-// routing are the resources that traffic goes by.
+// routingResources lists the resources that route a Rollout's traffic.
 var routing = []string{runner.Services, runner.VirtualServices, runner.DestinationRules}
 
-// put takes in a state of an object other than the Rollout itself.
+// put stores the state of an object other than the Rollout.
 func (o *objects) put(x recording.Object) error {
 	gone := x.Change == recording.Deleted
 	switch {
@@ -75,7 +76,7 @@ func (o *objects) put(x recording.Object) error {
 	return nil
 }
 
-// each gives the objects of a resource that traffic goes by.
+// each yields the routing objects of one resource, sorted by name.
 func (o objects) each(resource string, yield func(*series.View)) {
 	for _, key := range slices.Sorted(maps.Keys(o.routes)) {
 		if name := o.routes[key].Metadata.Name; key == resource+"/"+name {
@@ -86,14 +87,14 @@ func (o objects) each(resource string, yield func(*series.View)) {
 
 func hashOf(set *appsv1.ReplicaSet) string { return set.Labels[v1alpha1.DefaultRolloutUniqueLabelKey] }
 
-// byAge are the ReplicaSets, the oldest first.
+// byAge returns the ReplicaSets, oldest first.
 func (o objects) byAge() []*appsv1.ReplicaSet {
 	return slices.SortedFunc(maps.Values(o.sets), func(a, b *appsv1.ReplicaSet) int {
 		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(revisionOf(a), revisionOf(b)), cmp.Compare(a.Name, b.Name))
 	})
 }
 
-// sizeOf is spec.replicas, which the API server sets to 1 where nobody does.
+// sizeOf returns spec.replicas, which defaults to 1.
 func sizeOf(set *appsv1.ReplicaSet) int32 {
 	if set.Spec.Replicas == nil {
 		return 1
@@ -111,15 +112,16 @@ func numberIn(set *appsv1.ReplicaSet, annotation string, otherwise int) int {
 	return n
 }
 
-// desiredAnnotation is utils/annotations/annotations.go, DesiredReplicasAnnotation (v1.8.2).
+// desiredAnnotation is DesiredReplicasAnnotation in utils/annotations/annotations.go (v1.8.2).
 const desiredAnnotation = "rollout.argoproj.io/desired-replicas"
 
-// scale has the moments of a world in seconds since the first ReplicaSet was made.
+// modelClock converts wall time to model time: seconds since the first ReplicaSet was created.
 type scale struct{ zero time.Time }
 
 func (s scale) at(t time.Time) int { return int(t.Sub(s.zero) / time.Second) }
 
-// world is what the model finds at a moment. Version names that of a hash.
+// world converts the snapshot to a model state at time now. version maps a pod template hash to a
+// version name.
 func (o objects) world(now time.Time, plan *runner.Plan, version func(hash string) string) rollouts.World {
 	status := o.rollout.Status
 	all := o.byAge()

@@ -18,22 +18,24 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// An Act is one thing that somebody did.
+// ObservedMove is a move that a user or another client made on the Rollout.
 type Act struct {
 	Move rollout.Move
-	// At is when it was first seen, RV the version of the Rollout that has it.
+	// At is when the move was first observed. RV is the Rollout's resourceVersion after it.
 	At time.Duration
 	RV uint64
-	// By is who wrote it as managedFields say, "" where they do not.
+	// By is the field manager that made the change, or "" if managedFields do not show it.
 	By string
 
 	before objects
-	// hash is that of the template that was applied, "" of other moves and until it is known.
+	// hash is the applied pod template's hash. It is "" for other moves, and until the controller
+	// reports it.
 	hash string
 	open bool
 }
 
-// Known is whether the controller has answered it, which says what it was.
+// IsResolved reports whether Move is known. A template change is identified only once the
+// controller has reacted to it.
 func (a Act) Known() bool { return !a.open }
 
 func (a Act) String() string {
@@ -44,39 +46,40 @@ func (a Act) String() string {
 	return text + by(a.By)
 }
 
-// A Reader follows one Rollout. It takes states in the order of the store.
+// MoveDetector detects the moves made on one Rollout. It must receive object states in
+// resourceVersion order.
 type Reader struct {
 	Namespace, Name string
 
 	now objects
-	// before is what there was when the Rollout was written last.
+	// before is the snapshot at the last write to the Rollout.
 	before objects
 	acts   []Act
-	// begun: what was there before the first move is known as a whole.
+	// begun is set once the state before the first move is completely known.
 	begun  bool
 	losses []loss
-	// cut is why nothing is told any more, and when that was.
+	// stopReason explains why detection has stopped, and stoppedAt is when.
 	cut   string
 	cutAt time.Duration
 }
 
-// A loss is when pods of a ReplicaSet became unavailable that had been available.
+// podLoss records that available pods of a ReplicaSet became unavailable.
 type loss struct {
 	at            time.Duration
 	what          string
 	set           string
 	had           int32
 	before, after objects
-	// back is when they were available again, or not wanted any more; 0 while they are not.
+	// recoveredAt is when the pods were available again or no longer desired. It is 0 until then.
 	back time.Duration
 }
 
-// NewReader follows the Rollout of a name.
+// NewMoveDetector returns a detector for the named Rollout.
 func NewReader(namespace, name string) *Reader {
 	return &Reader{Namespace: namespace, Name: name, now: noObjects()}
 }
 
-// Mine says whether an object is the Rollout, or belongs to it.
+// IsRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
 func (r *Reader) Mine(o recording.Object) bool {
 	switch {
 	case o.Resource == runner.Rollouts:
@@ -95,7 +98,7 @@ func owner(body json.RawMessage, kind string) string {
 			OwnerReferences []series.Owner `json:"ownerReferences"`
 		} `json:"metadata"`
 	}
-	_ = json.Unmarshal(body, &v) // what is no object belongs to nobody
+	_ = json.Unmarshal(body, &v) // invalid JSON has no owner
 	for _, o := range v.Metadata.OwnerReferences {
 		if o.Kind == kind && o.Controller {
 			return o.Name
@@ -104,14 +107,14 @@ func owner(body json.RawMessage, kind string) string {
 	return ""
 }
 
-// Acts are what was done so far. The last one may not say yet what it is: the controller
-// has not answered.
+// Moves returns the moves detected so far. The last one may be unresolved if the controller has not
+// reacted yet.
 func (r *Reader) Acts() []Act { return r.acts }
 
-// Cut is why nothing more is told, "" while something is.
+// StopReason returns why detection has stopped, or "" if it continues.
 func (r *Reader) Cut() string { return r.cut }
 
-// See takes in a state. Those that do not belong to the Rollout are left out.
+// Observe processes one object state. It ignores objects that are unrelated to the Rollout.
 func (r *Reader) See(at time.Duration, o recording.Object) error {
 	if !r.Mine(o) || r.cut != "" {
 		return nil
@@ -134,7 +137,8 @@ func (r *Reader) See(at time.Duration, o recording.Object) error {
 	return nil
 }
 
-// lose notes pods that a ReplicaSet lost without being told to, and those that came back.
+// trackPodLoss records when a ReplicaSet loses available pods without being scaled down, and when
+// they recover.
 func (r *Reader) lose(at time.Duration, name string, before objects) {
 	was, now := before.sets[name], r.now.sets[name]
 	for i := range r.losses {
@@ -151,12 +155,12 @@ func (r *Reader) lose(at time.Duration, name string, before objects) {
 	}
 }
 
-// end says that nothing more is told.
+// stop ends detection with the given reason.
 func (r *Reader) end(at time.Duration, format string, args ...any) {
 	r.cut, r.cutAt = fmt.Sprintf(format, args...), at
 }
 
-// disturbed says what befell the Rollout that no move stands for.
+// unsupportedChange describes a change in o that no move can express, or returns "".
 func (r *Reader) disturbed(o recording.Object) string {
 	var v series.View
 	if json.Unmarshal(o.Body, &v) != nil {
@@ -200,7 +204,7 @@ func (r *Reader) rollout(at time.Duration, o recording.Object) error {
 	return nil
 }
 
-// compare finds what somebody did between two states of the Rollout.
+// detectMoves records the moves that explain the change between two states of the Rollout.
 func (r *Reader) compare(at time.Duration, o recording.Object, was, next *v1alpha1.Rollout) {
 	act := Act{At: at, RV: o.RV, before: r.now.copy()}
 	add := func(move rollout.Move, path ...string) {
@@ -219,7 +223,8 @@ func (r *Reader) compare(at time.Duration, o recording.Object, was, next *v1alph
 	r.settle(act, was, next)
 }
 
-// spec finds what was changed of a spec. Which template it is shows when the controller answers.
+// detectSpecChanges records the moves that changed the spec. A template change stays pending until
+// the controller reports its hash.
 func (r *Reader) spec(act Act, o recording.Object, was, next *v1alpha1.Rollout, add func(rollout.Move, ...string)) {
 	a, b := was.Spec.DeepCopy(), next.Spec.DeepCopy()
 	if n := b.Replicas; n != nil && (a.Replicas == nil || *a.Replicas != *n) {
@@ -239,18 +244,20 @@ func (r *Reader) spec(act Act, o recording.Object, was, next *v1alpha1.Rollout, 
 		r.end(act.At, "its spec was changed in other fields than replicas, steps and template%s", by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
-	if !template && len(r.acts) > 0 && r.acts[len(r.acts)-1].RV == o.RV { // else it is what was trimmed
+	// otherwise the change may be in template fields that the recording omits
+	if !template && len(r.acts) > 0 && r.acts[len(r.acts)-1].RV == o.RV {
 		return
 	}
 	act.open, act.By = true, changedBy(r.now.body, o.Body, "spec", "template")
-	if i := r.open(); i >= 0 { // the controller has not seen the one before
+	if i := r.open(); i >= 0 { // the controller never saw the previous template
 		act.before = r.acts[i].before
 		r.acts = slices.Delete(r.acts, i, i+1)
 	}
 	r.acts = append(r.acts, act)
 }
 
-// open is the change of a template that the controller has not answered yet, -1 if there is none.
+// pendingIndex returns the index of the template change that the controller has not reacted to yet,
+// or -1.
 func (r *Reader) open() int {
 	return slices.IndexFunc(r.acts, func(a Act) bool { return a.open })
 }
@@ -271,11 +278,12 @@ func stepsOf(steps []v1alpha1.CanaryStep) (rolloutspec.Steps, error) {
 	return out, json.Unmarshal(raw, &out)
 }
 
-// settle says which template was applied once the controller has noticed it, or that none was.
+// resolvePending identifies the pending template change once the controller has reacted, or drops
+// it if the template hash did not change.
 func (r *Reader) settle(act Act, was, next *v1alpha1.Rollout) {
 	i := r.open()
 	if hash := next.Status.CurrentPodHash; hash != was.Status.CurrentPodHash {
-		if i < 0 { // that of another object, which the Rollout refers to
+		if i < 0 { // the template changed in the workloadRef object
 			act.before = r.before
 			r.acts = append(r.acts, act)
 			i = len(r.acts) - 1
@@ -288,8 +296,9 @@ func (r *Reader) settle(act Act, was, next *v1alpha1.Rollout) {
 	}
 }
 
-// answered says whether the controller has gone through the spec: it writes conditions
-// before, and the generation with them. rollout/sync.go:487 (v1.8.2)
+// hasReconciledSpec reports whether the controller has fully reconciled the spec.
+// observedGeneration alone is not proof, because the controller writes it earlier, together with
+// the conditions (rollout/sync.go:487, v1.8.2).
 func answered(was, next *v1alpha1.Rollout) bool {
 	a, b := was.Status.DeepCopy(), next.Status.DeepCopy()
 	for _, s := range []*v1alpha1.RolloutStatus{a, b} {
@@ -298,7 +307,8 @@ func answered(was, next *v1alpha1.Rollout) bool {
 	return next.Status.ObservedGeneration == strconv.FormatInt(next.Generation, 10) && !equality.Semantic.DeepEqual(a, b)
 }
 
-// deployed is the move by which a template came.
+// deployMove returns the move that applied the template: an update if it is new, and otherwise a
+// rollback.
 func (a *Act) deployed() rollout.Move {
 	latest, previous, to := -1, -1, -1
 	for _, set := range a.before.sets {

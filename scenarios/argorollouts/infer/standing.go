@@ -9,29 +9,30 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A Standing is how a Rollout stands, as the model sees it.
+// RolloutState describes a live Rollout's current state in the model's terms.
 type Standing struct {
-	// Params are those of the scenario for a Rollout that was found so. They have no script.
+	// Params holds scenario parameters that start from this state. Their script is empty.
 	Params *rollout.Params
-	// Rules are those of the controller's version.
+	// Rules holds the model rules of the controller's release.
 	Rules rollouts.Rules
-	// RV is the version of the Rollout.
+	// RV is the Rollout's resourceVersion.
 	RV uint64
-	// Answered: the controller has seen the spec.
+	// SpecObserved reports whether the controller has observed the current spec.
 	Answered bool
-	// Rest: the controller has nothing left to do by itself.
+	// Idle reports whether the controller has nothing left to do without user input.
 	Rest bool
-	// Waits: an update is under way, which waits for somebody if there is rest.
+	// Updating reports whether an update is in progress. If Idle is also set, the update is waiting
+	// for a user.
 	Waits bool
-	// Weight is what the canary has come to, percent.
+	// Weight is the traffic percentage that the canary has reached.
 	Weight int
-	// Stable and Wanted are the hashes of the versions' templates.
+	// Stable and Desired are the pod template hashes of the stable and the current version.
 	Stable, Wanted string
 	Aborted        bool
 }
 
-// Standing says how the Rollout stands at a time, on a version of the controller. Base is
-// the wall time at 0.
+// StateAt returns the Rollout's state at offset at, for the given controller release. base is the
+// wall time at offset 0.
 func (r *Reader) Standing(version string, base time.Time, at time.Duration) (*Standing, error) {
 	ro := r.now.rollout
 	if ro == nil {

@@ -20,27 +20,29 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// ErrNothing: nobody did anything to the Rollout.
+// ErrNoMoves is returned if no move was made on the Rollout.
 var ErrNothing = errors.New("nothing was done to the Rollout")
 
-// A Story is what was done to a Rollout, as the scenario rollout takes it.
+// InferredScript holds the moves made on a Rollout, as parameters for the rollout scenario.
 type Story struct {
 	Params *rollout.Params
 	Acts   []Act
-	// End is when the last thing was seen that is told, and Cut why that is not all.
+	// End is the end of the period that the script covers. StopReason explains why it ends early,
+	// if it does.
 	End time.Duration
 	Cut string
-	// Over: nothing more follows by itself, and nobody is waited for; or nothing more would be told.
+	// Finished is set if watching longer would add nothing: the Rollout is idle with no update in
+	// progress, or detection has stopped.
 	Over bool
 
-	// late are gaps where states came in another order than they were stored.
+	// late holds gaps for states that were received in a different order than they were stored.
 	late []recording.Gap
-	// podOwners are the ReplicaSets whose pods are kept in the recording.
+	// podOwners lists the ReplicaSets whose pods are kept in the recording.
 	podOwners []string
 }
 
-// Story tells what was done until a time, on a version of the controller. Base is the wall
-// time at 0.
+// InferScript returns the script of the moves up to offset until, for the given controller release.
+// base is the wall time at offset 0.
 func (r *Reader) Story(version string, base time.Time, until time.Duration) (*Story, error) {
 	out := &Story{End: until, Cut: r.cut}
 	if r.cut != "" {
@@ -91,22 +93,22 @@ func nothing(cut string) error {
 	return fmt.Errorf("%w that can be told: %s", ErrNothing, cut)
 }
 
-// waits says whether an update waits for somebody.
+// isUpdating reports whether an update is in progress and not aborted.
 func waits(ro *v1alpha1.Rollout) bool {
 	return ro.Status.StableRS != ro.Status.CurrentPodHash && !ro.Status.Abort
 }
 
-// A teller writes a script for what was done.
+// scriptBuilder builds a script from observed moves.
 type teller struct {
 	*rollout.Params
-	// now is the Rollout with the steps and the replicas of the moment.
+	// now holds the parameters with the Rollout's current steps and replicas.
 	now   rollout.Params
 	rules rollouts.Rules
 	names names
 	base  time.Time
 }
 
-// newTeller begins with what there was at a time.
+// newScriptBuilder returns a builder whose script starts from the snapshot first.
 func newTeller(first objects, at time.Duration, names names, version string, base time.Time) (*teller, error) {
 	p, err := first.params()
 	if err != nil {
@@ -138,7 +140,8 @@ func (t *teller) did(move rollout.Move) {
 	}
 }
 
-// until says what was waited for before the next move, if the controller had not come to rest.
+// addUntil appends an "until" entry if the next move came before the controller was idle. It
+// reports whether the controller was idle.
 func (t *teller) until(o objects, at time.Duration) (rest bool) {
 	rest, weight := t.now.At(t.rules, t.world(o, at))
 	if !rest {
@@ -147,8 +150,8 @@ func (t *teller) until(o objects, at time.Duration) (rest bool) {
 	return rest
 }
 
-// matters finds the first loss between two moves that is not made good before the second,
-// or that the controller does something about.
+// firstRelevantLoss returns the first pod loss between two moves that changes the controller's
+// behavior or has not recovered by the second move. It returns nil if there is none.
 func (t *teller) matters(losses []loss, from, to time.Duration) *loss {
 	for i, l := range losses {
 		if l.at < from || l.at > to {
@@ -162,7 +165,7 @@ func (t *teller) matters(losses []loss, from, to time.Duration) *loss {
 	return nil
 }
 
-// params are those of the scenario for a Rollout as a server has it.
+// params returns the scenario parameters for the Rollout in the snapshot.
 func (o objects) params() (*rollout.Params, error) {
 	var all []*unstructured.Unstructured
 	for _, body := range append(slices.Collect(maps.Values(o.workloads)), o.body) {
@@ -170,7 +173,7 @@ func (o objects) params() (*rollout.Params, error) {
 		if err := json.Unmarshal(body, &one.Object); err != nil {
 			return nil, err
 		}
-		if one.GetKind() == "" { // the API server leaves it out in lists
+		if one.GetKind() == "" { // the API server omits the kind in list items
 			one.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind("Deployment"))
 		}
 		all = append(all, one)
@@ -184,10 +187,10 @@ func (o objects) params() (*rollout.Params, error) {
 	return p, rolloutspec.Take(p, f)
 }
 
-// names are those of versions by the hash of their template.
+// versionNames maps pod template hashes to version names.
 type names struct {
 	byHash map[string]string
-	// matter are the hashes of those that something happens to.
+	// involved lists the hashes of the versions that take part in the script.
 	matter []string
 }
 
@@ -201,8 +204,9 @@ func (n names) hashes() map[string]string {
 	return out
 }
 
-// namesOf calls versions v1, v2 and so on by their age: those that are or become the wanted
-// or the stable one, or have pods. Others are only counted. Without acts there is no other.
+// nameVersions names the involved versions v1, v2 and so on, oldest first, and the rest other-1,
+// other-2 and so on. A version is involved if it has pods, or is or becomes the current or stable
+// one. Without moves, all versions are involved.
 func namesOf(first objects, acts []Act) names {
 	out := names{byHash: map[string]string{}, matter: []string{}}
 	matters := func(hash string) bool {

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// A Tape opens a recording of a namespace. It is gone through twice.
+// RecordingSource opens the recording of a namespace. It must support being called more than once.
 type Tape func() (io.ReadCloser, error)
 
-// each gives the facts of a recording, and returns its length.
+// each yields every record of the recording and returns the recording's duration.
 func (t Tape) each(yield func(*recording.Fact) error) (time.Duration, error) {
 	f, err := t()
 	if err != nil {
@@ -40,13 +40,13 @@ func (t Tape) each(yield func(*recording.Fact) error) (time.Duration, error) {
 	}
 }
 
-// received is a state with the time of its receipt.
+// receivedObject is an object state with the time at which it was received.
 type received struct {
 	at time.Duration
 	recording.Object
 }
 
-// Read follows a Rollout through a recording, and tells what was done to it.
+// Read infers the script of the named Rollout from a recording.
 func Read(tape Tape, base time.Time, namespace, name, version string) (*Story, error) {
 	var all []received
 	end, err := tape.each(func(f *recording.Fact) error {
@@ -74,8 +74,8 @@ func Read(tape Tape, base time.Time, namespace, name, version string) (*Story, e
 	return s, err
 }
 
-// place moves the begin of each act before all that may follow from it: watches of two
-// kinds race each other.
+// alignMoveTimes moves each move's start before the receipt of anything that it may have caused.
+// This is needed because watches on different resources race with each other.
 func (s *Story) place(all []received) {
 	for i := range s.Acts {
 		a := &s.Acts[i]
@@ -93,7 +93,8 @@ func (s *Story) place(all []received) {
 	}
 }
 
-// Copy writes the facts that are kept, and others, which are in order, at their times.
+// Copy writes the records that keep accepts to w and closes it. It merges in others, which must be
+// sorted by time.
 func (t Tape) Copy(w *recording.Writer, others []recording.Fact, keep func(*recording.Fact) (bool, error)) error {
 	end, err := t.each(func(f *recording.Fact) error {
 		for ; len(others) > 0 && others[0].T <= f.T; others = others[1:] {
@@ -113,7 +114,7 @@ func (t Tape) Copy(w *recording.Writer, others []recording.Fact, keep func(*reco
 	return errors.Join(err, w.Close(int64(end)))
 }
 
-// Write writes what of a recording is about the Rollout, with the acts as steps.
+// Write copies the records that concern the Rollout to w, and adds a script step for each move.
 func (s *Story) Write(tape Tape, namespace, name string, w *recording.Writer) error {
 	workload := ""
 	if d := s.Params.Subject.Deployment(); d != nil {
@@ -135,7 +136,8 @@ func (s *Story) Write(tape Tape, namespace, name string, w *recording.Writer) er
 	})
 }
 
-// steps are the facts that a script would have left.
+// steps returns the step records that running the script would have produced, and the gaps for late
+// states.
 func (s *Story) steps() []recording.Fact {
 	var out []recording.Fact
 	step := func(name string, from, to time.Duration) {

@@ -1,6 +1,6 @@
-// Package rolloutsearch looks for the fewest moves after which something goes wrong with a Rollout:
-// it plays every script of scenario rollout, up to a number of moves, on the model of the
-// controller, and leaves out those that lead to where another one has led.
+// Package rolloutsearch finds the shortest scripts that make a Rollout unsafe or stuck. It
+// simulates every script of the rollout scenario up to a given length on the controller model, and
+// prunes scripts that lead to an already visited state.
 package rolloutsearch
 
 import (
@@ -13,37 +13,38 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// An Answer is what a search has found, and how far it went.
+// SearchResult holds the faults that a search found and how far it searched.
 type Answer struct {
-	// Faults begin with those of the fewest moves.
+	// Faults is sorted by script length, shortest first.
 	Faults []Fault
-	// Moves is how many moves the scripts had that were all looked at, States where they led.
-	// Whole: longer ones lead nowhere else.
+	// Moves is the script length up to which the search is complete, and States is the number of
+	// states visited. Exhaustive is set if longer scripts reach no new state.
 	Moves, States int
 	Whole         bool
 }
 
-// A Fault is what goes wrong after a script of which nothing can be left out.
+// Fault is a minimal script and the violations that it causes.
 type Fault struct {
 	Script rollout.Script
 	Wrong  []Wrong
-	// On are the lines of releases on which that goes wrong.
+	// Affected lists the release groups that have the fault.
 	On []rollouts.Group
-	// Not is the nearest that has it not, and Because are the rules that make the difference.
+	// Unaffected is the nearest release group without the fault. Causes cites the source code that
+	// makes the difference.
 	Not     rollouts.Group
 	Because []rollouts.Basis
 
 	turns []turn
 }
 
-// Wrong is one thing that goes wrong: the id of a guard, Stuck, Opposite or Otherwise; a
-// sentence about it, and where it is written in the controller.
+// Violation is one problem that a script causes. ID is a guard ID or one of the Violation
+// constants, and Basis cites the responsible controller source code.
 type Wrong struct {
 	What, Says string
 	Basis      []rollouts.Basis
 }
 
-// game is that of one release.
+// searchSpace returns the search space for a single release.
 func (r *Rollout) game() game[*state] {
 	return game[*state]{
 		rollouts: 1,
@@ -54,7 +55,7 @@ func (r *Rollout) game() game[*state] {
 	}
 }
 
-// Search looks at all scripts of up to so many moves, or for as long as the context lasts.
+// Search explores all scripts of up to the given number of moves. It stops early if ctx ends.
 func (r *Rollout) Search(ctx context.Context, moves int) Answer {
 	g := r.game()
 	result := g.search(ctx, moves)
@@ -71,7 +72,8 @@ func (r *Rollout) basis(rules []rollouts.Rule) []rollouts.Basis {
 	return out
 }
 
-// answer makes faults of what was found: of one script there is one.
+// buildResult minimizes each script that the search found and merges violations with the same
+// script into one Fault.
 func answer[S any](g game[S], result explore.Result[turn, kind], tell func(fault, S, rollout.Move) Wrong, finish func(*Fault)) Answer {
 	out := Answer{Moves: result.Moves, States: result.States, Whole: result.Whole}
 	for _, found := range result.Found {
@@ -98,8 +100,8 @@ func answer[S any](g game[S], result explore.Result[turn, kind], tell func(fault
 	return out
 }
 
-// mishaps are the moves that take more than a command: lost pods, and those that must come in
-// time.
+// countPreconditions counts what a script needs besides commands: pod losses, and moves that must
+// happen at a specific time.
 func mishaps(turns []turn) int {
 	n := 0
 	for i, t := range turns {
@@ -117,21 +119,22 @@ func same(a, b rollout.Script) bool {
 	return slices.EqualFunc(a, b, func(a, b rollout.Move) bool { return a.String() == b.String() })
 }
 
-// Moves is how many the script has; what only waits is none.
+// MoveCount returns the number of moves in the script, excluding "until" entries.
 func (f *Fault) Moves() int { return len(f.turns) }
 
-// is says whether a fault is one of these.
+// matches reports whether f has a violation with the same ID as other.
 func (f *Fault) is(other fault) bool {
 	return slices.ContainsFunc(f.Wrong, func(w Wrong) bool { return w.What == other.what })
 }
 
-// Has says whether the same goes wrong with this Rollout after the same script.
+// Reproduces reports whether f's script causes one of f's violations on this target.
 func (r *Rollout) Has(f *Fault) bool {
 	turns, _ := r.game().upTo(f.is, f.turns)
 	return turns != nil
 }
 
-// lines says which releases have a fault, and what makes the difference.
+// findAffectedReleases fills in which release groups have the fault, and which source changes
+// explain the difference.
 func (r *Rollout) lines(f *Fault) {
 	has := func(rules rollouts.Rules) bool {
 		other := *r
@@ -143,13 +146,14 @@ func (r *Rollout) lines(f *Fault) {
 		switch other := rollouts.RulesForGroup(group); {
 		case i == here || has(other):
 			f.On = append(f.On, group)
-		case f.Not == "" || i < here: // the nearest, of those before it if there are any
+		case f.Not == "" || i < here: // prefer the nearest earlier group
 			f.Not, f.Because = group, because(r.Rules, other, has)
 		}
 	}
 }
 
-// because are the fewest behaviours of others with which rules have a fault no more.
+// minimalCauses returns a minimal set of behaviors that removes the fault when copied from others
+// into rules.
 func because(rules, others rollouts.Rules, has func(rollouts.Rules) bool) []rollouts.Basis {
 	needed := rollouts.Differences(rules, others)
 	for i := 0; i < len(needed); {
@@ -163,7 +167,7 @@ func because(rules, others rollouts.Rules, has func(rollouts.Rules) bool) []roll
 	var out []rollouts.Basis
 	for _, b := range needed {
 		basis := rules.Basis(b.Rule)
-		if basis.Line == 0 { // is there in the others only
+		if basis.Line == 0 { // the rule exists only in the other release
 			basis = others.Basis(b.Rule)
 		}
 		out = append(out, basis)

@@ -10,47 +10,49 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A game is what scripts are played on: a Rollout, or the same one on two releases.
+// searchSpace defines the states and moves to explore. A state is one Rollout, or the same Rollout
+// on two releases.
 type game[S any] struct {
-	// rollouts is how many a state has.
+	// rollouts is the number of Rollouts in each state.
 	rollouts int
 	begin    func() S
 	form     func(to []byte, state S) []byte
 	moves    func(state S) []rollout.Move
-	// make makes a move. Faults that are known are left out.
+	// apply applies a move. It omits violations that known reports as already found.
 	make func(from S, move rollout.Move, known func(fault) bool) outcome[S]
 }
 
 func none(fault) bool { return false }
 
-// An outcome is what follows on a move.
+// outcome is the result of applying a move.
 type outcome[S any] struct {
-	// stops has the state at rest first, as its scripts are the simplest.
+	// stops lists the idle state first, because it gives the simplest scripts.
 	stops []stop[S]
 	wrong []fault
 }
 
-// A stop is where the next move can come.
+// branchPoint is a state in which the next move can be applied.
 type stop[S any] struct {
 	then when
 	at   S
 }
 
-// A fault is what goes wrong, and the rules that decide it.
+// ruleViolation is a violation's ID with the model rules that cause it.
 type fault struct {
 	what string
 	by   []rollouts.Rule
 }
 
-// kind tells faults apart.
+// violationKey is the comparable identity of a ruleViolation.
 type kind struct{ what, by string }
 
 func (f fault) kind() kind { return kind{f.what, fmt.Sprint(f.by)} }
 
-// room is how many Rollouts a search goes on from at once: they stay below 1 GB.
+// maxFrontier limits how many Rollouts the search holds for expansion, which keeps memory below 1
+// GB.
 const room = 200_000
 
-// search plays all scripts of up to so many moves, or for as long as the context lasts.
+// search explores all scripts of up to the given number of moves. It stops early if ctx ends.
 func (g game[S]) search(ctx context.Context, moves int) explore.Result[turn, kind] {
 	space := explore.Space[S, turn, kind]{Room: room / g.rollouts, Form: g.form, Next: func(from S, known func(kind) bool) []explore.Step[S, turn, kind] {
 		var out []explore.Step[S, turn, kind]
@@ -71,7 +73,7 @@ func (g game[S]) search(ctx context.Context, moves int) explore.Result[turn, kin
 	return space.Search(ctx, g.begin(), moves)
 }
 
-// least leaves out of turns what the same goes wrong without, and makes the others simpler.
+// minimize removes and simplifies moves for as long as the same violation still occurs.
 func (g game[S]) least(what kind, turns []turn) []turn {
 	for {
 		next := g.less(what, turns)
@@ -82,7 +84,8 @@ func (g game[S]) least(what kind, turns []turn) []turn {
 	}
 }
 
-// less are turns with one thing less after which the same goes wrong, nil if there are none.
+// simplifyOnce returns a script with one move removed or simplified that still causes the
+// violation, or nil if there is none.
 func (g game[S]) less(what kind, turns []turn) []turn {
 	is := func(f fault) bool { return f.kind() == what }
 	for i := range turns {
@@ -109,7 +112,8 @@ func (g game[S]) less(what kind, turns []turn) []turn {
 	return nil
 }
 
-// upTo are the turns until such a fault, nil if none comes, and the state before the last.
+// prefixUntil returns the moves up to the first matching violation and the state before the last of
+// them. It returns nil if no violation matches.
 func (g game[S]) upTo(is func(fault) bool, turns []turn) ([]turn, S) {
 	at := g.begin()
 	for i, t := range turns {

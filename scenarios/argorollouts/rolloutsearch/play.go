@@ -8,30 +8,31 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// What can go wrong beside the guards of a run.
+// IDs of the violations that are not guards.
 const (
-	// Stuck: nothing that comes by itself brings the Rollout to where somebody wanted it.
+	// ViolationStuck means that the Rollout never reaches the state that the user requested.
 	Stuck = "stuck"
-	// Opposite: a command does the opposite of its name.
+	// ViolationOpposite means that a command has the opposite of its intended effect.
 	Opposite = "opposite"
 )
 
-// Usual are the limits of what is looked for unless somebody chooses. Missing is not among them:
-// every update lacks the pods that maxUnavailable lets it lack.
+// DefaultLimits returns the violations to search for by default, with their limits. It omits the
+// guard on missing pods, because every update is missing the pods that maxUnavailable allows.
 func Usual() map[string]float64 {
 	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.Nobody: runner.NobodyLimit, Stuck: 0, Opposite: 0}
 }
 
-// A Rollout is what scripts are played on.
+// SearchTarget is the Rollout spec and controller release to search.
 type Rollout struct {
 	Rules rollouts.Rules
 	Spec  rollouts.Spec
-	// Limits are those of the guards that are looked at, by id. Those of Stuck and Opposite
-	// mean nothing.
+	// Limits enables violations by ID and sets their limits. The values for ViolationStuck and
+	// ViolationOpposite are ignored.
 	Limits map[string]float64
 }
 
-// make makes a move. What is wrong is the move's doing if it is not so without it.
+// apply applies a move. It returns the states in which the next move can happen, and the violations
+// that would not have occurred without the move.
 func (r *Rollout) make(from *state, move rollout.Move, known func(fault) bool) outcome[*state] {
 	s := from.clone()
 	w := r.watch(s)
@@ -53,14 +54,14 @@ func (r *Rollout) make(from *state, move rollout.Move, known func(fault) bool) o
 	s.rest()
 	s.course.Freeze()
 	s.machine().Watch(unwatched)
-	if s.course.Restless { // the controller goes on for ever: no run can wait for its end
+	if s.course.Restless { // a real run could never wait out a reconcile loop
 		return outcome[*state]{}
 	}
 	out.wrong = r.wrong(from, s, move, w, known)
 	return out
 }
 
-// weights are those that the canary comes to on its way.
+// weights returns the distinct positive weights of the canary steps.
 func (r *Rollout) weights() []int {
 	var out []int
 	for _, s := range r.Spec.Steps {
@@ -71,7 +72,7 @@ func (r *Rollout) weights() []int {
 	return out
 }
 
-// A watch notes the guards that break while a state changes.
+// guardMonitor records which guards exceed their limits while a state changes.
 type watch struct {
 	*Rollout
 	meter  runner.Meter
@@ -97,7 +98,8 @@ func has(all []fault, what string) bool {
 	return slices.ContainsFunc(all, func(f fault) bool { return f.what == what })
 }
 
-// wrong is what a move has led to that would not have come without it.
+// causedViolations returns the violations that follow the move and would not have occurred without
+// it.
 func (r *Rollout) wrong(from, to *state, move rollout.Move, w *watch, known func(fault) bool) []fault {
 	tell := func(f fault) (fault, bool) {
 		f.by = append(f.by, commandOf(from, move, f.what)...)
@@ -117,7 +119,7 @@ func (r *Rollout) wrong(from, to *state, move rollout.Move, w *watch, known func
 	return slices.DeleteFunc(all, func(f fault) bool { return has(anyway, f.what) })
 }
 
-// commandOf is what a command does that its name does not say.
+// commandRules returns the model rules that explain a command's surprising effect.
 func commandOf(from *state, move rollout.Move, what string) []rollouts.Rule {
 	switch {
 	case move.Word == rollout.Promote && !from.machine().Status().Paused:
@@ -135,7 +137,8 @@ func (r *Rollout) asked(what string) bool {
 	return asked
 }
 
-// faults are those of a state at rest and of the way there, as far as somebody wants them told.
+// collectViolations returns the violations of an idle state and of the path to it. The callback can
+// annotate or exclude each one.
 func (r *Rollout) faults(s *state, w *watch, tell func(fault) (fault, bool)) []fault {
 	var out []fault
 	for _, f := range w.broken {

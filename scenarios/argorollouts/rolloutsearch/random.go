@@ -6,9 +6,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// Random returns a script that starts with opening, which must not be empty, and continues
-// with up to n random moves from those that a search tries. Each opening move but the last
-// runs to a steady state.
+// RandomScript returns a script that starts with opening, which must not be empty, and continues
+// with up to n random moves from those that a search tries. Each opening move but the last runs to
+// a steady state.
 func (r *Rollout) Random(random *rand.Rand, opening rollout.Script, n int) rollout.Script {
 	g := r.game()
 	var turns []turn
@@ -26,7 +26,7 @@ func (r *Rollout) Random(random *rand.Rand, opening rollout.Script, n int) rollo
 		}
 		next := stops[0]
 		if len(turns) >= len(opening)-1 {
-			next = stops[random.IntN(2)*random.IntN(len(stops))] // more often than not at rest
+			next = stops[random.IntN(2)*random.IntN(len(stops))] // choose the idle state more than half of the time
 		}
 		turns, at = append(turns, turn{move, next.then}), next.at
 	}

@@ -6,8 +6,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// opposite says whether a command has done the opposite of its name: an aborted version is
-// promoted, or somebody who rolls back gets a version that was aborted.
+// hadOppositeEffect reports whether a command did the opposite of its purpose: an abort ends with
+// the version promoted, or a rollback deploys a version that was aborted.
 func (s *state) opposite(from *state, move rollout.Move) bool {
 	before, now := from.machine().Status(), s.machine().Status()
 	switch move.Word {
@@ -19,9 +19,9 @@ func (s *state) opposite(from *state, move rollout.Move) bool {
 	return false
 }
 
-// stuck says whether nothing ends the state: not time, and not pods that become ready of the
-// version that the Rollout is on its way to. Those of the one that it leaves may be gone for
-// good: that is why it is left.
+// isStuck reports whether the Rollout fails to reach its goal even after all timers fire and all
+// pods of the target version become ready. Lost pods of the version being replaced stay lost,
+// because their failure may be the reason for the update.
 func (s *state) stuck() bool {
 	later := s.clone()
 	status := later.machine().Status()
@@ -34,8 +34,8 @@ func (s *state) stuck() bool {
 	return !later.arrived()
 }
 
-// arrived says whether the Rollout is where somebody wanted it: at rest on its version, in
-// a pause, or back after an abort.
+// reachedGoal reports whether the Rollout is where the user wants it: fully promoted, paused, or
+// back on the stable version after an abort.
 func (s *state) arrived() bool {
 	m := s.machine()
 	status := m.Status()
@@ -52,7 +52,7 @@ func (s *state) arrived() bool {
 	return there && status.Stable == status.Current
 }
 
-// leads says whether all traffic goes to a version.
+// getsAllTraffic reports whether all traffic goes to version.
 func leads(m *rollouts.Machine, version string) bool {
 	spec, w := m.Spec(), m.World()
 	switch {
@@ -71,8 +71,9 @@ func leads(m *rollouts.Machine, version string) bool {
 	return w.Weight == 0 && w.StableService.Selector == version
 }
 
-// stranded is how much traffic leads to a version of which no pod is left, percent, while the
-// other one has some: more than what the steps leave to it.
+// strandedTraffic returns the percentage of traffic that goes to a version without ready pods while
+// the other version has some. It excludes the share that the canary steps assign to the stable
+// version.
 func (r *Rollout) stranded(s *state) float64 {
 	m := s.machine()
 	status := m.Status()
@@ -87,7 +88,7 @@ func (r *Rollout) stranded(s *state) float64 {
 	case stable.Available > 0:
 		return nobody
 	case status.Abort:
-		return 0 // it was asked for
+		return 0 // the user requested the stable version
 	}
 	return nobody - float64(100-s.course.Reached())
 }

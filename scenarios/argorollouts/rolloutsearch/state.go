@@ -7,19 +7,19 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A state is a Rollout between two moves of a script.
+// state is a simulated Rollout between two moves of a script.
 type state struct {
 	course *rollout.Course
-	// excused are pods that the script took away and that are not back: what their lack does
-	// by itself is no fault. So it is with the pods that more replicas bring: until they had
-	// time to come, traffic is that of so many replicas as there were.
+	// excused counts the pods that the script removed and that have not recovered. Their absence
+	// alone is not a violation. Likewise, after a scale-up, replicas keeps the old count until the
+	// new pods have had time to start.
 	excused  map[string]int
 	replicas int
-	// aborted are versions that somebody aborted and that were not promoted since.
+	// aborted holds the versions that were aborted and not promoted since.
 	aborted map[string]bool
 }
 
-// begin is v1, all of it ready.
+// initialState returns a state in which v1 is deployed and ready.
 func begin(rules rollouts.Rules, spec rollouts.Spec) *state {
 	c := rollout.NewCourse(rules, spec).Clone()
 	c.Machine().Watch(unwatched)
@@ -28,7 +28,7 @@ func begin(rules rollouts.Rules, spec rollouts.Spec) *state {
 
 func unwatched(*rollouts.World) {}
 
-// clone is an independent copy that nobody watches.
+// clone returns an independent copy without a monitor.
 func (s *state) clone() *state {
 	out := &state{course: s.course.Clone(), excused: maps.Clone(s.excused), replicas: s.replicas, aborted: maps.Clone(s.aborted)}
 	out.machine().Watch(unwatched)
@@ -37,7 +37,7 @@ func (s *state) clone() *state {
 
 func (s *state) machine() *rollouts.Machine { return s.course.Machine() }
 
-// form is what a state is known by.
+// encode appends the bytes that identify the state for duplicate detection.
 func (s *state) form(to []byte) []byte {
 	to = s.machine().AppendForm(to, func(version string) int {
 		known := 0
@@ -49,12 +49,12 @@ func (s *state) form(to []byte) []byte {
 	return append(to, byte(s.replicas), byte(s.replicas>>8))
 }
 
-// ready are the pods that count as such.
+// effectiveReady returns the available pods of rs plus its excused ones.
 func (s *state) ready(rs *rollouts.ReplicaSet) int {
 	return rs.Available + min(s.excused[rs.Version], rs.Size-rs.Available)
 }
 
-// take makes a move, and notes what is the script's doing.
+// applyMove applies a move and records the effects that the script itself is responsible for.
 func (s *state) take(move rollout.Move) {
 	status := s.machine().Status()
 	switch {
@@ -73,7 +73,7 @@ func (s *state) take(move rollout.Move) {
 	s.forget()
 }
 
-// put sets what a map that may not be there yet has of a version.
+// put sets a map entry, and creates the map if it is nil.
 func put[V any](all *map[string]V, version string, value V) {
 	if *all == nil {
 		*all = map[string]V{}
@@ -81,14 +81,14 @@ func put[V any](all *map[string]V, version string, value V) {
 	(*all)[version] = value
 }
 
-// rest lets all come that is to follow by itself.
+// settle simulates until the controller needs user input.
 func (s *state) rest() {
 	s.course.Follow(nil)
 	s.replicas = s.machine().Spec().Replicas
 	s.forget()
 }
 
-// forget drops what is over.
+// prune drops excused pods that have recovered and aborted versions that were promoted.
 func (s *state) forget() {
 	for version, n := range s.excused {
 		rs, _ := s.machine().ReplicaSet(version)

@@ -5,13 +5,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// A turn is a move and when the next one comes.
+// timedMove is a move and the timing of the move after it.
 type turn struct {
 	move rollout.Move
 	then when
 }
 
-// when is the weight that the canary comes to before the next move, percent, or one of these.
+// moveTiming is the canary weight, in percent, at which the next move happens, or one of the
+// constants below.
 type when int
 
 const (
@@ -19,7 +20,7 @@ const (
 	atOnce when = -1
 )
 
-// script writes turns as somebody would.
+// toScript converts timed moves to the script that a user would write.
 func script(turns []turn) rollout.Script {
 	var out rollout.Script
 	for i, t := range turns {
@@ -33,11 +34,12 @@ func script(turns []turn) rollout.Script {
 	return out
 }
 
-// Vocabulary says which moves are looked at, and when they come.
+// MovesDescription describes the moves and timings that a search tries.
 const Vocabulary = "update, roll back, promote, promote full, abort, retry, half as many replicas again and back, " +
 	"and one pod or all that the canary or the stable version loses and regains; each at rest, at once, or when the canary is at a weight of the steps"
 
-// moves are those that can change something now. Replicas are those of the manifest.
+// moves returns the moves that can have an effect in this state. replicas is the manifest's replica
+// count.
 func (s *state) moves(replicas int) []rollout.Move {
 	m := s.machine()
 	status := m.Status()
@@ -68,7 +70,8 @@ func (s *state) moves(replicas int) []rollout.Move {
 	return append(out, s.losses(rollout.Stable, status.Stable)...)
 }
 
-// losses are those of a version: one pod, all that there are, and their return.
+// podLossMoves returns the moves that lose one or all pods of a version, and the move that restores
+// them.
 func (s *state) losses(role, version string) []rollout.Move {
 	var out []rollout.Move
 	rs, _ := s.machine().ReplicaSet(version)

@@ -10,14 +10,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// Otherwise: a script ends otherwise on another release.
+// ViolationDiverges means that a script ends in a different state on another release.
 const Otherwise = "otherwise"
 
-// pair is a Rollout on two releases.
+// statePair is the same Rollout on two releases.
 type pair struct{ old, new *state }
 
-// Compare looks for scripts that end otherwise on another release than on this one, or after
-// which something goes wrong there only.
+// Compare searches for scripts that end in a different state on the other release, or that cause a
+// violation only there.
 func (r *Rollout) Compare(ctx context.Context, with rollouts.Rules, moves int) Answer {
 	other := *r
 	other.Rules = with
@@ -41,8 +41,8 @@ func (r *Rollout) Compare(ctx context.Context, with rollouts.Rules, moves int) A
 	return out
 }
 
-// told says of each fault whether a change of the releases has led to the like of it before,
-// after fewer moves.
+// newDuplicateFilter returns a predicate that reports whether earlier faults already covered all of
+// a fault's violations with the same causes.
 func told() func(Fault) bool {
 	seen := map[string]bool{}
 	return func(f Fault) bool {
@@ -55,7 +55,7 @@ func told() func(Fault) bool {
 	}
 }
 
-// against is the game of two releases.
+// comparisonSpace returns the search space that runs each script on both releases.
 func (r *Rollout) against(other *Rollout) game[pair] {
 	return game[pair]{
 		rollouts: 2,
@@ -90,7 +90,7 @@ func (r *Rollout) against(other *Rollout) game[pair] {
 	}
 }
 
-// rested is the pair when all has come that was to follow.
+// settled returns a copy of the pair in which both controllers are idle.
 func (p pair) rested() pair {
 	out := pair{p.old.clone(), p.new.clone()}
 	out.old.rest()
@@ -100,7 +100,7 @@ func (p pair) rested() pair {
 
 func differ(p pair) bool { return end(p.old) != end(p.new) }
 
-// ending is what kubectl shows of a Rollout at rest.
+// finalState is what kubectl shows for an idle Rollout.
 type ending struct {
 	stable, current string
 	weight, step    int
@@ -132,7 +132,7 @@ func end(s *state) ending {
 	return out
 }
 
-// differences are where two endings differ.
+// describeDifferences returns a sentence on how two final states differ.
 func differences(old, new ending) string {
 	var out []string
 	for _, d := range []struct {

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// says tells what a move leads to.
+// describe returns a sentence on the violation that move causes.
 func (r *Rollout) says(what string, before *state, move rollout.Move) string {
 	s := before.clone()
 	worst := &worst{meter: runner.Meter{Spec: r.Spec}, of: s, what: what}
@@ -27,14 +27,14 @@ func (r *Rollout) says(what string, before *state, move rollout.Move) string {
 		}
 		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().Current)
 	case runner.Nobody:
-		if worst.value == 0 { // of pods that the script took
+		if worst.value == 0 { // only pods that the script removed are missing
 			return r.lostOn(s)
 		}
 	}
 	return worst.says
 }
 
-// worst keeps in words what traffic meets when a guard is at its worst.
+// peakTracker records a guard's worst value and a description of the traffic at that moment.
 type worst struct {
 	meter runner.Meter
 	of    *state
@@ -79,7 +79,7 @@ func ready(pods int) string {
 	return fmt.Sprintf("%d ready pods", pods)
 }
 
-// lostOn tells of traffic that stays with a version whose pods are lost.
+// describeStrandedTraffic describes traffic that stays on a version whose pods are all lost.
 func (r *Rollout) lostOn(s *state) string {
 	w, meter := s.machine().World(), runner.Meter{Spec: r.Spec}
 	meter.Read(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
@@ -95,7 +95,7 @@ func (r *Rollout) lostOn(s *state) string {
 	return dead + alive
 }
 
-// standstill tells where a Rollout stands still, and for how long.
+// describeStuck describes where the Rollout is stuck and for how long.
 func (s *state) standstill() string {
 	m := s.machine()
 	status, w := m.Status(), m.World()
@@ -114,7 +114,7 @@ func (s *state) standstill() string {
 	return what + s.until()
 }
 
-// until is what would end a standstill.
+// describeRecovery returns a clause on what would unblock a stuck Rollout.
 func (s *state) until() string {
 	later := s.clone()
 	var lost []string

@@ -8,8 +8,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// tables answer what the change of the version does to the fleet: what is touched with
-// what to do about it, the rest as a number, and then what cannot be told.
+// tables reports the upgrade's effect: the affected Rollouts with advice, a count of the others,
+// and whatever could not be tested.
 func (k *key) tables() []judge.Table {
 	var out []judge.Table
 	for i, l := range k.legs {
@@ -34,8 +34,8 @@ func (k *key) tables() []judge.Table {
 	return out
 }
 
-// unread are the problems one by one, and what is not loaded by kinds: an export of
-// everything has hundreds of pods.
+// unloadedRows lists each manifest problem, and one row per kind that was not loaded. Grouping by
+// kind matters because a full cluster export contains hundreds of pods.
 func (k *key) unread() [][]string {
 	var out [][]string
 	for _, r := range k.Inventory.Problems {
@@ -57,8 +57,7 @@ func (k *key) unread() [][]string {
 	return out
 }
 
-// touchedBy are the Rollouts that a leg touches, and what there is to do about each
-// cause.
+// affectedTables lists the Rollouts that one upgrade affects, and advice for each cause.
 func (k *key) touchedBy(i int, l leg) []judge.Table {
 	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.touched(i)), len(k.fates), predicted(k.fates, i))}
 	if k.tested() == 0 {
@@ -81,8 +80,8 @@ func (k *key) touchedBy(i int, l leg) []judge.Table {
 	return []judge.Table{touched, causes}
 }
 
-// advice is what a team can do about what a leg does to its Rollout, "" if there is
-// nothing to do anything about. A redeployment is an update like any other.
+// advice returns how a team can avoid or schedule the upgrade's effect on its Rollout, or "" if
+// there is no effect. A redeployment behaves like any other update.
 func (c course) advice(leg int) string {
 	const schedule = "change the version when an update of it suits: it goes through its steps, pauses and analyses"
 	if c.doubtful() {

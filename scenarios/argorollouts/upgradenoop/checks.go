@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// mostNamed bounds how many Rollouts a sentence names.
+// maxListedNames limits how many Rollouts a message names.
 const mostNamed = 10
 
 func named(names []string) string {
@@ -20,8 +20,8 @@ func named(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// tally collects what is found of Rollouts one by one into one finding: what broke
-// outranks what cannot be told.
+// tally combines per-Rollout results into one finding. A broken result takes precedence over an
+// inconclusive one.
 type tally struct {
 	held            int
 	broken, unclear []string
@@ -41,7 +41,7 @@ func (t *tally) finding(total int) judge.Finding {
 	return f
 }
 
-// cut says which lossy gap of the watches could hide what was to be seen.
+// describeLossyGap describes a watch gap that could hide a change in the interval, or returns "".
 func cut(set *series.Set, in series.Interval) string {
 	for _, g := range set.GapsOf([]string{rolloutResource, setResource, podResource}, in) {
 		if !g.Lossless {
@@ -51,7 +51,7 @@ func cut(set *series.Set, in series.Interval) string {
 	return ""
 }
 
-// loaded: everything could be read and was taken by the API server.
+// loadedCheck checks that every manifest was parsed and accepted by the API server.
 type loaded struct{ *key }
 
 func (c loaded) Predicted() string {
@@ -95,7 +95,7 @@ func (c loaded) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// still: each Rollout is at rest, in the phase that is meant, when the first version ends.
+// idleCheck checks that each Rollout is in its expected phase when the old controller stops.
 type still struct{ *key }
 
 func (c still) Predicted() string {
@@ -132,7 +132,7 @@ func phaseOf(m Member) string {
 	return "Healthy"
 }
 
-// accepted: no manifest is rejected that the first version takes.
+// crdAcceptanceCheck checks that the new CRDs accept every manifest that the old ones accepted.
 type accepted struct {
 	*key
 	leg
@@ -165,7 +165,7 @@ func (c accepted) Eval(set *series.Set) (judge.Finding, error) {
 	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Why: named(lines), Samples: len(lines)}, nil
 }
 
-// members: the change of the version has the predicted effect on each of some Rollouts.
+// effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
 type members struct {
 	*key
 	of  []course
@@ -183,13 +183,13 @@ func (members) Series() []string {
 	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns, seriesSelector, seriesRoutes, seriesSubsets}, kept...)
 }
 
-// What a Rollout can be found to be beside the effects of a change.
+// Results for a Rollout in addition to the rollouts.Effect values.
 const (
 	untested  = "not tested"
 	otherwise = "otherwise"
 )
 
-// predicted is what becomes of a Rollout.
+// predicted returns the predicted effect of an upgrade on the Rollout.
 func (c course) predicted(leg int) string {
 	if c.doubtful() {
 		return untested
@@ -197,7 +197,8 @@ func (c course) predicted(leg int) string {
 	return string(c.legs[leg].Effect)
 }
 
-// predicted counts that: "20 untouched, 3 redeployed, 1 not tested".
+// summarizePredictions counts the predicted effects, as in "20 untouched, 3 redeployed, 1 not
+// tested".
 func predicted(of []course, leg int) string {
 	n := map[string]int{}
 	for _, c := range of {
@@ -236,8 +237,8 @@ func (c members) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// judge holds one Rollout against what was predicted: what it is found to be, and what
-// was seen of it.
+// judge compares one Rollout with its prediction and adds the result to t. It returns the result
+// and a description of what was observed.
 func (c members) judge(set *series.Set, r *reader, m course, in series.Interval, t *tally) (found, saw string) {
 	want := m.legs[c.leg]
 	got := r.observe(m.Member, in)
@@ -264,8 +265,8 @@ func (c members) judge(set *series.Set, r *reader, m course, in series.Interval,
 	return otherwise, got.String()
 }
 
-// whole: all Rollouts together, with a table of those that something happened to, or
-// that could not be tested.
+// summaryCheck checks all Rollouts together. Its finding has a table of those that were affected or
+// could not be tested.
 type whole struct {
 	*key
 	leg int
@@ -282,7 +283,7 @@ func (c whole) Eval(set *series.Set) (judge.Finding, error) {
 	r, t, n := newReader(set), &tally{}, map[string]int{}
 	every := members{c.key, c.fates, c.leg}
 	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "why", "what to do"}}
-	var unclear [][]string // after what something happens to
+	var unclear [][]string // listed after the affected Rollouts
 	for _, m := range c.fates {
 		found, saw := every.judge(set, r, m, in, t)
 		n[found]++
@@ -303,7 +304,7 @@ func (c whole) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// writes: what is not touched is not written over and over.
+// writeCountCheck checks that the controller does not repeatedly write unaffected Rollouts.
 type writes struct {
 	*key
 	leg int

@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// deploy makes the fleet under the first version. What the API server rejects is
-// written down; the rest is to become Healthy.
+// deploy creates all objects under the old controller. It records those that the API server rejects
+// and waits for the other Rollouts to become Healthy.
 func (s *script) deploy(ctx context.Context) error {
 	err := bulkapply.Create(ctx, s.st, slices.Concat(s.fleet.Others, s.fleet.Rollouts))
 	if err != nil {
@@ -30,14 +30,14 @@ func (s *script) deploy(ctx context.Context) error {
 	}, nil)
 }
 
-// update changes the template of every Rollout that is to be updated, and promotes
-// those that are not to be paused.
+// update changes the pod template of every Rollout that should be updated, and promotes those that
+// should not stay paused.
 func (s *script) update(ctx context.Context) error {
 	const change = `{"spec":{"template":{"metadata":{"annotations":{"reckon.dev/revision":"2"}}}}}`
 	before := s.states.all(s.st.Recorder)
 	for i, ro := range s.fleet.Rollouts {
 		m := s.members[i]
-		if !m.Updated || m.Doubt != "" || !s.there(m) { // in doubt, the workload that it names may not be there
+		if !m.Updated || m.Doubt != "" || !s.there(m) { // an untestable Rollout's workloadRef may not exist
 			continue
 		}
 		version, kind, name := ro.GetAPIVersion(), "Rollout", m.Name
@@ -67,20 +67,20 @@ func (s *script) update(ctx context.Context) error {
 	})
 }
 
-// noticed says whether the controller has begun an update. The new revision is no sign
-// of that: it is written on the Rollout before its status, which still says Healthy
-// (rollout/sync.go:119 and :741, v1.8.3).
+// updateStarted reports whether the controller has started an update. The revision does not show
+// that, because the controller writes it while the status is still Healthy (rollout/sync.go:119 and
+// :741, v1.8.3).
 func noticed(before, now *series.View) bool {
 	return now.Status.CurrentPodHash != before.Status.CurrentPodHash
 }
 
-// healthy says whether a Rollout is Healthy and fully promoted.
+// isHealthy reports whether a Rollout is Healthy and fully promoted.
 func healthy(v *series.View) bool {
 	return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) && v.Status.StableRS == v.Status.CurrentPodHash
 }
 
-// promotion sends promote --full to a Rollout that is in the middle of an update, once
-// for each hash that it is updated to.
+// newPromoter returns a function that sends promote --full to an updating Rollout, once per pod
+// template hash.
 func (s *script) promotion(ctx context.Context) func(Member, *series.View) error {
 	sent := map[string]bool{}
 	return func(m Member, v *series.View) error {
@@ -97,7 +97,7 @@ func (s *script) promotion(ctx context.Context) func(Member, *series.View) error
 	}
 }
 
-// untimed says whether a Rollout stands at a pause without end.
+// atIndefinitePause reports whether a paused Rollout is waiting for a manual promotion.
 func (s *script) untimed(m Member, v *series.View) bool {
 	i := v.Status.CurrentStepIndex
 	if m.Strategy == "blueGreen" || i == nil {
@@ -126,7 +126,7 @@ func (s *script) there(m Member) bool {
 	return there
 }
 
-// prepare does to Rollouts and ReplicaSets what their fates say.
+// prepare reapplies manifests and edits ReplicaSets as each Rollout's setup requires.
 func (s *script) prepare(ctx context.Context) error {
 	for i, ro := range s.fleet.Rollouts {
 		m := s.members[i]
@@ -153,7 +153,8 @@ func (s *script) prepare(ctx context.Context) error {
 	return nil
 }
 
-// replicaSets are the present one of a Rollout and an older one, nil if there is none.
+// replicaSets returns the Rollout's current ReplicaSet and an older one. Either is nil if it does
+// not exist.
 func (s *script) replicaSets(m Member) (present, older *recording.Object) {
 	v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
 	for _, o := range s.st.Recorder.Objects(setResource, m.Namespace) {

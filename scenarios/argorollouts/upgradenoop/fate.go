@@ -7,33 +7,33 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// fateAnnotation says what the script does to a Rollout before the version changes:
-// words, with commas between.
+// setupAnnotation holds a comma-separated list of what the script does to a Rollout before the
+// upgrade.
 const fateAnnotation = "reckon.dev/fate"
 
-// The words of a fate.
+// Values of setupAnnotation.
 const (
-	// fateFirst: it is never updated.
+	// setupFirst leaves the Rollout at its first revision.
 	fateFirst = "first"
-	// fatePromoted: it is updated, and fully promoted.
+	// setupPromoted updates the Rollout and promotes it fully.
 	fatePromoted = "promoted"
-	// fatePaused: it is updated, and stays at its pause.
+	// setupPaused updates the Rollout and leaves it at its pause.
 	fatePaused = "paused"
-	// fateReapplied: its manifest is applied again.
+	// setupReapplied applies the manifest a second time.
 	fateReapplied = "reapplied"
-	// fateEdited: the template of its ReplicaSet is edited, as by a webhook.
+	// setupEdited edits the ReplicaSet's pod template, as a webhook might.
 	fateEdited = "edited"
-	// fateTwin: an older ReplicaSet gets the template of the present one.
+	// setupTwin gives an older ReplicaSet the same template as the current one.
 	fateTwin = "twin"
 )
 
-// fate is what becomes of a Rollout before the version changes.
+// rolloutSetup lists what the script does to a Rollout before the upgrade.
 type fate []string
 
 func (f fate) has(word string) bool { return slices.Contains(f, word) }
 
-// fate is that of the Rollout's annotation; without one it is updated, and paused or
-// promoted as the parameters say.
+// setupOf returns the setup in the Rollout's annotation. Without one, the Rollout is updated and
+// then paused or promoted according to Params.Paused.
 func (p *Params) fate(ro manifest.Object) fate {
 	words := strings.FieldsFunc(ro.GetAnnotations()[fateAnnotation], func(r rune) bool { return r == ',' || r == ' ' })
 	switch {
@@ -45,7 +45,7 @@ func (p *Params) fate(ro manifest.Object) fate {
 	return fate{fatePromoted}
 }
 
-// befall puts a fate into the facts of a member.
+// applyTo records the setup in an inventory entry.
 func (f fate) befall(m *Member) {
 	m.Updated = !f.has(fateFirst)
 	m.Paused = m.Updated && m.Pauses && f.has(fatePaused)

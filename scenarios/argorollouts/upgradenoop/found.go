@@ -13,15 +13,15 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Standing are the parameters for Rollouts that stand on a cluster of somebody's, who replaces
-// their controller.
+// ParamsForLiveRollouts returns the parameters for Rollouts that exist on a user's cluster, where
+// the user replaces the controller.
 func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error) {
 	p := Scenario{}.Defaults().(*Params)
 	p.From, p.To, p.Found = from, to, true
 	updated, paused := map[string]bool{}, map[string]bool{}
-	for _, o := range all { // a fleet has manifests, which say nothing of this
+	for _, o := range all { // read the status first, because manifest.Of drops it
 		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.Mapping(o.Object, "status")
-		revision, _ := strconv.Atoi(o.GetAnnotations()[runner.RevisionAnnotation]) // 0 is one that was never deployed
+		revision, _ := strconv.Atoi(o.GetAnnotations()[runner.RevisionAnnotation]) // 0 means never deployed
 		updated[key], paused[key] = revision > 1, status["currentPodHash"] != status["stableRS"]
 	}
 	f, err := manifest.Of(all, "")
@@ -40,8 +40,9 @@ func Standing(all []*unstructured.Unstructured, from, to string) (*Params, error
 	return p, nil
 }
 
-// Turns are the steps that a script would have left: when the controller was replaced, when
-// the new one was ready, and the end, in nanoseconds since the base.
+// StepRecords returns the step records that the script would have produced. The arguments are when
+// the controller was replaced, when the new one was ready, and the end, in nanoseconds since the
+// recording's start.
 func (p *Params) Turns(replaced, ready, end int64) []recording.Fact {
 	l := p.legs()[0]
 	var out []recording.Fact
@@ -54,7 +55,7 @@ func (p *Params) Turns(replaced, ready, end int64) []recording.Fact {
 	return out
 }
 
-// predictFound keeps what can be read off the fleet alone.
+// restrictToLive keeps only the claims and guards that passive observation can evaluate.
 func (k *key) predictFound(out judge.Prediction) judge.Prediction {
 	l := k.legs[0]
 	asked := []string{l.step("starts"), l.step("lives"), l.step("fleet under"), l.step("status writes under")}

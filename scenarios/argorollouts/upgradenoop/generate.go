@@ -6,7 +6,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// otherNamespace has the other half of a generated fleet.
+// otherNamespace holds every second generated Rollout.
 const otherNamespace = "drill-other"
 
 type (
@@ -14,8 +14,8 @@ type (
 	items  = []any
 )
 
-// generated is the fleet of which every Rollout has something that an upgrade may
-// stumble over, or is the same without it.
+// generateManifests returns the built-in Rollouts. Each has a feature that an upgrade may affect,
+// or is a control without that feature.
 func generated() (*manifest.Fleet, error) {
 	g := &generator{}
 	g.canaries()
@@ -32,10 +32,12 @@ type generator struct {
 	n   int
 }
 
-// replicas of each generated Rollout: enough for weights to differ in pods.
+// replicas is the size of each generated Rollout. It is large enough for different weights to give
+// different pod counts.
 const replicas = 4
 
-// steps stop at a half, after a smaller weight: an update that begins again is seen.
+// steps returns canary steps that pause at 50 % after a smaller weight, so that a restarted update
+// is visible.
 func steps(more ...any) items {
 	out := items{weight(25), object{"pause": object{"duration": int64(1)}}, weight(50), object{"pause": object{}}}
 	return append(out, more...)
@@ -51,7 +53,7 @@ func canary(s items) object {
 	return object{"canary": out}
 }
 
-// with puts fields into the one strategy of a mapping.
+// with adds fields to the canary or blueGreen entry of strategy.
 func with(strategy object, fields object) object {
 	for _, s := range strategy {
 		for name, value := range fields {
@@ -61,8 +63,8 @@ func with(strategy object, fields object) object {
 	return strategy
 }
 
-// rollout adds a Rollout; every second goes into the other namespace. What it refers
-// to must be added under the namespace that is returned.
+// rollout adds a Rollout, alternating between two namespaces, and returns its namespace. Objects
+// that it references must be added there.
 func (g *generator) rollout(name, fate string, strategy object, change ...func(spec object)) string {
 	namespace := []string{ownNamespace, otherNamespace}[g.n%2]
 	g.n++
@@ -98,12 +100,12 @@ func (g *generator) service(namespace, name, app string) {
 	}}, "")
 }
 
-// few is a template's spec with next to nothing in it.
+// minimalPodSpec returns a pod spec with a single container.
 func few() object {
 	return object{"containers": items{object{"name": "app", "image": "registry.example.com/shop/app:1.0.0"}}}
 }
 
-// many puts fields into a template that servers default, convert or sort.
+// addManyFields fills the pod template with fields that the API server defaults, converts or sorts.
 func many(spec object) {
 	template := spec["template"].(object)
 	template["metadata"].(object)["annotations"] = object{"prometheus.io/scrape": "true", "prometheus.io/port": "9090"}
@@ -151,7 +153,7 @@ func (g *generator) canaries() {
 	g.istio("istio-paused", fatePaused)
 }
 
-// istio adds a canary with routes that the controller makes.
+// istio adds a canary with Istio routing and a managed route.
 func (g *generator) istio(name, fate string) {
 	header := object{"setHeaderRoute": object{"name": "tester", "match": items{object{"headerName": "x-tester", "headerValue": object{"exact": "yes"}}}}}
 	strategy := with(canary(append(items{weight(25), header}, steps()...)), object{
@@ -206,7 +208,7 @@ func (g *generator) antiAffinities() {
 	})
 }
 
-// analyses have an analysis step after their pause, which is thus never run.
+// analyses adds Rollouts with an analysis step after their pause, so the analysis never runs.
 func (g *generator) analyses() {
 	inline := func() object {
 		return canary(steps(object{"analysis": object{"templates": items{object{"templateName": "never"}}}}))
@@ -223,7 +225,7 @@ func (g *generator) analyses() {
 	}
 }
 
-// references have their template in a Deployment.
+// references adds Rollouts that take their template from a Deployment through workloadRef.
 func (g *generator) references() {
 	for _, m := range []struct{ name, fate string }{{"reference", fatePromoted}, {"reference-paused", fatePaused}} {
 		var template any
@@ -238,7 +240,7 @@ func (g *generator) references() {
 	}
 }
 
-// strangers have ReplicaSets that somebody else has changed.
+// editedReplicaSets adds Rollouts whose ReplicaSets another client modifies.
 func (g *generator) strangers() {
 	g.rollout("edited", fatePromoted+","+fateEdited, canary(nil))
 	g.rollout("edited-paused", fatePaused+","+fateEdited, canary(steps()))

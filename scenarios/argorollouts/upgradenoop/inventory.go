@@ -10,46 +10,48 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// Inventory is what of a fleet a prediction depends on.
+// Inventory holds the properties of the manifests that the prediction depends on.
 type Inventory struct {
-	// Digest identifies the manifests: a run refuses others than were planned.
+	// Digest identifies the manifests. A run fails if they changed after planning.
 	Digest  string   `json:"digest"`
 	Members []Member `json:"members"`
-	// Problems, Unknown and LeftOut are what is not part of the run, with its place.
+	// Problems, Unknown and LeftOut describe the documents that are not part of the run.
 	Problems []manifest.Remark `json:"problems,omitempty"`
 	Unknown  []manifest.Remark `json:"unknown,omitempty"`
 	LeftOut  int               `json:"leftOut,omitempty"`
 }
 
-// Member is one Rollout.
+// InventoryEntry describes one Rollout.
 type Member struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	Place     string `json:"place"`
 	Strategy  string `json:"strategy"`
-	// Features are what is particular about it, for people.
+	// Features lists the Rollout's notable features, for display.
 	Features []string `json:"features,omitempty"`
-	// Routes are the objects that its traffic goes by: "services/shop/cart".
+	// Routes lists the Rollout's routing objects as "series/namespace/name".
 	Routes []string `json:"routes,omitempty"`
-	// Scaled: an autoscaler sizes it.
+	// Autoscaled is set if an HPA scales the Rollout.
 	Scaled bool `json:"scaled,omitempty"`
-	// Doubt is why it cannot come to rest here, "" if it can.
+	// UntestableReason explains why the Rollout cannot settle on the drill's cluster. It is "" if
+	// it can.
 	Doubt string `json:"doubt,omitempty"`
-	// Flawed: no API server or no controller takes it, which Doubt explains.
+	// Rejected is set if the API server or the controller would reject the Rollout.
+	// UntestableReason explains why.
 	Flawed bool `json:"flawed,omitempty"`
 	rollouts.Member
 }
 
-// Key is "namespace/name".
+// Key returns "namespace/name".
 func (m Member) Key() string { return m.Namespace + "/" + m.Name }
 
-// inventory takes down the fleet.
+// inventory builds the Inventory of f.
 func (p *Params) inventory(f *manifest.Fleet) *Inventory {
 	out := &Inventory{Digest: f.Digest, Problems: f.Problems, Unknown: f.Unknown, LeftOut: len(f.LeftOut)}
 	for _, ro := range f.Rollouts {
 		m := memberOf(ro)
 		by := f.Scaler(ro)
-		m.Scaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // others are not loaded
+		m.Scaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
 		m.Doubt, m.Flawed = doubt(ro), ro.Flaw != ""
 		p.fate(ro).befall(&m)
 		if frozen(ro) {
@@ -60,16 +62,17 @@ func (p *Params) inventory(f *manifest.Fleet) *Inventory {
 	return out
 }
 
-// frozen: spec.paused keeps the controller from updating it.
+// isSpecPaused reports whether spec.paused is set, which stops the controller from updating the
+// Rollout.
 func frozen(ro manifest.Object) bool {
 	paused, _ := manifest.Mapping(ro.Object, "spec")["paused"].(bool)
 	return paused
 }
 
-// foreign are routers whose own CRDs are not here.
+// unsupportedRouters lists the traffic routers whose CRDs the drill's cluster does not have.
 var foreign = []string{"ambassador", "apisix", "appMesh", "plugins", "smi", "traefik"}
 
-// doubt says why a Rollout cannot come to rest here.
+// untestableReason returns why a Rollout cannot settle on the drill's cluster, or "".
 func doubt(ro manifest.Object) string {
 	for _, router := range manifest.Routers(ro) {
 		if ro.Doubt == "" && slices.Contains(foreign, router) {
@@ -79,7 +82,7 @@ func doubt(ro manifest.Object) string {
 	return ro.Doubt
 }
 
-// memberOf reads a manifest.
+// newInventoryEntry builds an entry from a Rollout's manifest.
 func memberOf(ro manifest.Object) Member {
 	m := Member{Namespace: ro.GetNamespace(), Name: ro.GetName(), Place: ro.Place(), Strategy: "canary"}
 	strategy := manifest.Mapping(ro.Object, "spec", "strategy", "canary")
@@ -102,7 +105,7 @@ func memberOf(ro manifest.Object) Member {
 	return m
 }
 
-// routing are the series of the kinds of objects that traffic goes by.
+// routingSeries maps each kind of routing object to the series that tracks it.
 var routing = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
 
 func fullName(istio map[string]any) bool {
@@ -122,11 +125,11 @@ func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {
 	return rollouts.AntiAffinityNone
 }
 
-// longestPause is the longest timed pause that is waited for, in seconds.
+// longestPause is the longest timed pause that the script waits for, in seconds.
 const longestPause = 10
 
-// comesToPause says whether an update surely stops at a pause without end before
-// anything else holds it up: an analysis has nobody to ask here.
+// reachesIndefinitePause reports whether an update reaches an indefinite pause before anything else
+// blocks it. An analysis blocks it, because the drill has no metrics provider.
 func comesToPause(canary map[string]any) bool {
 	if canary["analysis"] != nil {
 		return false
@@ -145,7 +148,7 @@ func comesToPause(canary map[string]any) bool {
 	return false
 }
 
-// brief says whether a pause is short enough to be waited for.
+// isShortPause reports whether a pause duration is at most longestPause.
 func brief(duration any) bool {
 	switch d := duration.(type) {
 	case int64:
@@ -157,7 +160,8 @@ func brief(duration any) bool {
 	return false
 }
 
-// bare says whether an analysis step is written without what v1.8 adds.
+// hasBareAnalysis reports whether an analysis step differs from the form in which v1.8 writes it
+// back.
 func bare(canary map[string]any) bool {
 	for _, step := range manifest.Items(canary, "steps") {
 		analysis := manifest.Mapping(step, "analysis")
@@ -176,7 +180,7 @@ func bare(canary map[string]any) bool {
 	return false
 }
 
-// features are what is particular about a Rollout.
+// features lists a Rollout's notable features.
 func features(ro manifest.Object, m Member, strategy map[string]any) []string {
 	var out []string
 	add := func(there bool, text string) {
@@ -204,7 +208,7 @@ func features(ro manifest.Object, m Member, strategy map[string]any) []string {
 	return out
 }
 
-// parseSeconds reads a pause as the controller does: a number of seconds, or a
+// parseSeconds parses a pause duration as the controller does: a number of seconds, or a Go
 // duration (pkg/apis/rollouts/v1alpha1/types.go, DurationSeconds, v1.8.3).
 func parseSeconds(text string) (float64, error) {
 	if n, err := strconv.Atoi(text); err == nil {
@@ -214,5 +218,5 @@ func parseSeconds(text string) (float64, error) {
 	return d.Seconds(), err
 }
 
-// frozen: spec.paused is set.
+// isSpecPaused reports whether spec.paused is set.
 func (m Member) frozen() bool { return slices.Contains(m.Features, "spec.paused") }

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// bodies are the specs of the Rollouts as they are stored, by "namespace/name".
+// storedSpecs returns the recorded spec of each Rollout by "namespace/name".
 func (s *script) bodies() map[string]map[string]any {
 	out := map[string]map[string]any{}
 	for _, o := range s.st.Recorder.Objects(rolloutResource, "") {
@@ -20,8 +20,8 @@ func (s *script) bodies() map[string]map[string]any {
 	return out
 }
 
-// compare writes down what is no longer there since the CRDs changed: what is pruned
-// is gone for every reader, and with the next write for good.
+// logPrunedFields records the spec fields that disappeared when the CRDs changed. A pruned field is
+// hidden from every reader, and the next write removes it permanently.
 func (s *script) compare(l leg, before map[string]map[string]any) {
 	after := s.bodies()
 	for _, m := range s.members {
@@ -31,7 +31,7 @@ func (s *script) compare(l leg, before map[string]map[string]any) {
 	}
 }
 
-// lost lists the paths of what a value has lost.
+// missingPaths returns the paths that exist in before but not in after.
 func lost(path string, before, after any) []string {
 	if reflect.DeepEqual(before, after) {
 		return nil

@@ -10,38 +10,40 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// seen is what became of a Rollout inside a window.
+// observation holds what happened to one Rollout within a time window.
 type seen struct {
-	// known: it was there when the window began.
+	// existed reports whether the Rollout existed at the start of the window.
 	known bool
-	// newSets are ReplicaSets that were made, changedSets those whose spec was written
-	// without a change of their size.
+	// newSets counts created ReplicaSets. changedSets counts those whose spec changed without
+	// scaling.
 	newSets, changedSets int
 	podsMade, podsGone   int
 	leaving              leaving
-	// runs are AnalysisRuns that were made.
+	// runs counts created AnalysisRuns.
 	runs   int
 	writes int
-	// changes are the values of what must not change, in order, by series; routes are
-	// changes of what its traffic goes by.
+	// changes holds the new values of each invariant series, in order. routes holds the changes to
+	// routing objects.
 	changes map[string][]series.Point
 	routes  []series.Point
-	// disturbed is when first a pod of it went away, its traffic moved or it became Degraded, 0 if never.
+	// disturbed is when the Rollout first lost a pod, had its traffic moved or became Degraded. It
+	// is 0 if none of that happened.
 	disturbed time.Duration
 	refs      []string
 }
 
-// leaving are the ReplicaSets of a Rollout that were in their scale-down delay when the
-// window began: how many, how many of them it ended, and the pods that they got.
+// scaleDownCounts covers the ReplicaSets that were in their scale-down delay at the start of the
+// window: their number, how many delays ended within it, and how many pods they gained.
 type leaving struct{ sets, ended, made int }
 
-// kept are the series of a Rollout that a calm controller leaves as they are.
+// invariantSeries lists the series of a Rollout that an idle controller does not change.
 var kept = []string{seriesRevision, seriesHash, seriesStable, seriesIndex, seriesGeneration, seriesPhase}
 
-// reader reads what became of Rollouts off a recording, which it goes through once.
+// recordingIndex groups a recording's series by owner, so that each Rollout can be observed without
+// scanning them all.
 type reader struct {
 	set  *series.Set
-	sets map[string][]string         // ReplicaSets by Rollout, all by "namespace/name"
+	sets map[string][]string         // ReplicaSet keys by Rollout key; keys are "namespace/name"
 	pods map[string][]*series.Series // by ReplicaSet
 	runs map[string][]*series.Series // by Rollout
 }
@@ -63,7 +65,7 @@ func newReader(set *series.Set) *reader {
 	return r
 }
 
-// first is the first value of a series of texts.
+// firstText returns the first value of a text series, or "" if it is empty.
 func first(s *series.Series) string {
 	if len(s.Points) == 0 {
 		return ""
@@ -71,13 +73,13 @@ func first(s *series.Series) string {
 	return s.Points[0].Value.Text
 }
 
-// beside is the key of an object in the namespace of another one.
+// siblingKey returns the key of the object called name in the same namespace as key.
 func beside(key, name string) string {
 	namespace, _, _ := strings.Cut(key, "/")
 	return namespace + "/" + name
 }
 
-// of is the series of one object, an empty one if there is none.
+// of returns the named series of one object, or an empty series if there is none.
 func (r *reader) of(name, key string) *series.Series {
 	s, err := r.set.Get(name + "/" + key)
 	if err != nil {
@@ -86,7 +88,7 @@ func (r *reader) of(name, key string) *series.Series {
 	return s
 }
 
-// made and gone say when an object came to be or ended inside the interval.
+// createdIn returns the point at which an object was created, if that is within the interval.
 func made(s *series.Series, in series.Interval) (series.Point, bool) {
 	if len(s.Points) == 0 || s.Points[0].T <= in.From || s.Points[0].T > in.To {
 		return series.Point{}, false
@@ -103,7 +105,7 @@ func gone(s *series.Series, in series.Interval) (series.Point, bool) {
 	return series.Point{}, false
 }
 
-// changesIn are the changes inside the interval, after the value that it begins with.
+// changesIn returns the changes within the interval, excluding the initial value.
 func changesIn(s *series.Series, in series.Interval) []series.Point {
 	changes := s.Changes(in)
 	if _, known := s.At(in.From); known && len(changes) > 0 {
@@ -112,7 +114,7 @@ func changesIn(s *series.Series, in series.Interval) []series.Point {
 	return changes
 }
 
-// observe says what became of a Rollout.
+// observe returns what happened to a Rollout within the interval.
 func (r *reader) observe(m Member, in series.Interval) seen {
 	key := m.Key()
 	out := seen{changes: map[string][]series.Point{}}
@@ -182,22 +184,22 @@ func (r *reader) observeSet(set string, in series.Interval, out *seen) {
 	}
 }
 
-// leaves says whether a ReplicaSet is in its scale-down delay, with pods still.
+// isScalingDown reports whether a ReplicaSet is in its scale-down delay and still has pods.
 func (r *reader) leaves(set string, at time.Duration) bool {
 	deadline, _ := r.of(seriesDeadline, set).At(at)
 	size, _ := r.of(seriesSetSize, set).At(at)
 	return deadline.Value.Text != "" && size.Value.Num > 0
 }
 
-// updating says whether a Rollout was in the middle of an update when a window began:
-// how many pods each of its ReplicaSets then has is for models of updates.
+// wasUpdating reports whether an update was in progress at the start of the interval. This scenario
+// does not predict ReplicaSet sizes during an update.
 func (r *reader) updating(m Member, in series.Interval) bool {
 	hash, _ := r.of(seriesHash, m.Key()).At(in.From)
 	stable, _ := r.of(seriesStable, m.Key()).At(in.From)
 	return hash.Value != stable.Value
 }
 
-// mostRefs bounds what a finding names.
+// maxRefs limits the object references in a finding.
 const mostRefs = 6
 
 func (s *seen) note(points ...series.Point) {
@@ -214,13 +216,13 @@ func (s *seen) disturb(at time.Duration) {
 	}
 }
 
-// touched says whether anything but the status was written.
+// touched reports whether anything changed other than routine status writes.
 func (s seen) touched() bool {
 	return s.newSets+s.changedSets+s.podsMade+s.podsGone+s.runs+len(s.routes)+len(s.changes) > 0
 }
 
-// is says whether this is the effect: what it is made of happened, and what it rules
-// out did not. What follows from it (pods, weights) is for models of updates.
+// matches reports whether the observation shows the changes that define effect e and none that it
+// excludes. It ignores the update that follows, such as pod counts and weights.
 func (s seen) is(e rollouts.Effect) bool {
 	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
 	switch e {
@@ -241,7 +243,7 @@ func (s seen) is(e rollouts.Effect) bool {
 	return false
 }
 
-// String lists what happened: "1 new ReplicaSet, 4 pods made, 4 ended, revision 2 → 3".
+// String lists what happened, such as "1 new ReplicaSet, 4 pods made, 4 pods ended, revision → 3".
 func (s seen) String() string {
 	var out []string
 	count := func(n int, one, many string) {

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Guards.
+// IDs and descriptions of the scenario's guards.
 const (
 	GuardDisturbed = "disturbed"
 	GuardLost      = "lost-fields"
@@ -22,15 +22,16 @@ const (
 	lostSentence   = "fields of stored Rollouts that the other version's CRDs take away"
 )
 
-// mostWrites is how often a Rollout that nothing happens to may be written within the
-// time that it is watched: its status once for each of the first passes, and once for
-// each condition that the release words otherwise.
+// maxIdleWrites is how often an unaffected Rollout may be written while it is watched. It allows
+// one status write for each of the first reconciles, and one for each condition that the new
+// release words differently.
 const mostWrites = 5
 
-// singles is up to how many Rollouts have a claim each; of more, each namespace has one.
+// maxIndividualClaims is the most Rollouts that get one claim each. Above it, each namespace gets
+// one claim.
 const singles = 100
 
-// Predict says of each Rollout what the change of the version does to it.
+// Predict returns the upgrade's predicted effect on each Rollout.
 func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	p := *in.Params.(*Params)
 	if p.Inventory == nil && p.Fleet != "" {
@@ -55,10 +56,10 @@ func (Scenario) Predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
-// nowhere: a parameter that stands in no file.
+// noDirectory is the directory lookup for parameters that do not come from a file.
 func nowhere(string) string { return "" }
 
-// key is the answer key of a fleet.
+// predictor builds the prediction for a set of Rollouts.
 type key struct {
 	*Params
 	from, to rollouts.Group
@@ -66,13 +67,13 @@ type key struct {
 	fates    []course
 }
 
-// course is a Rollout with what is predicted of it, leg by leg, and then when its
-// manifest is applied again.
+// rolloutPrediction holds the predicted effect on one Rollout of each upgrade, and of reapplying
+// its manifest afterwards.
 type course struct {
 	Member
 	legs  []rollouts.Cause
 	again rollouts.Cause
-	// end is its life after all that.
+	// final is the Rollout's model state at the end.
 	end rollouts.Life
 }
 
@@ -96,7 +97,8 @@ func groupOf(version string) rollouts.Group {
 	return rules.Group
 }
 
-// notes begin with the answer: what is touched, and what is not known.
+// notes returns the prediction's notes, starting with which Rollouts are affected and which cannot
+// be tested.
 func (k *key) notes() []string {
 	if k.tested() == 0 {
 		out := []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
@@ -134,23 +136,24 @@ func (k *key) notes() []string {
 	return out
 }
 
-// window is that in which a leg's version is watched.
+// window returns the time from the start of an upgrade's new controller to the end of its watch
+// period.
 func (k *key) window(l leg) series.Window {
 	return series.Window{From: l.step(stepStart), To: l.step(stepWatch)}
 }
 
-// doubtful: nothing can be told of it here.
+// isUntestable reports whether the drill cannot test this Rollout.
 func (c course) doubtful() bool { return c.Doubt != "" }
 
-// untested are the Rollouts of which nothing can be told.
+// untested returns the Rollouts that the drill cannot test.
 func (k *key) untested() []course {
 	return slices.DeleteFunc(slices.Clone(k.fates), func(c course) bool { return !c.doubtful() })
 }
 
-// tested is how many others there are.
+// tested returns the number of Rollouts that the drill can test.
 func (k *key) tested() int { return len(k.fates) - len(k.untested()) }
 
-// touched are those that a leg does something to.
+// affected returns the testable Rollouts that an upgrade is predicted to change.
 func (k *key) touched(leg int) []course {
 	return slices.DeleteFunc(slices.Clone(k.fates), func(c course) bool { return c.doubtful() || c.legs[leg].Effect == rollouts.Untouched })
 }
@@ -182,7 +185,7 @@ func claim(id, sentence string, check judge.Check, basis ...string) judge.Claim 
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: check}
 }
 
-// memberClaims are one for each Rollout, or one for each namespace of a large fleet.
+// memberClaims returns one claim per Rollout, or one per namespace if there are many Rollouts.
 func (k *key) memberClaims(i int, l leg) []judge.Claim {
 	suffix := ""
 	if l.again {
@@ -211,7 +214,7 @@ func (k *key) memberClaims(i int, l leg) []judge.Claim {
 	return out
 }
 
-// rank orders what is touched before what cannot be tested, and both before the rest.
+// rank returns the sort order: affected Rollouts first, then untestable ones, then the rest.
 func (c course) rank(leg int) int {
 	switch {
 	case c.doubtful():
@@ -222,8 +225,8 @@ func (c course) rank(leg int) int {
 	return 0
 }
 
-// basis says where what is predicted of Rollouts was read, in the version that comes
-// and, where it is another one, in the version that goes.
+// basis returns the upstream source locations behind the predictions for upgrade i, in the new
+// release and in the old one.
 func (k *key) basis(of []course, i int) []string {
 	var out []string
 	add := func(b rollouts.Basis) {
@@ -246,7 +249,7 @@ func (k *key) basis(of []course, i int) []string {
 	return out
 }
 
-// probes are what is asked of the fleet at the end: it must behave as ever.
+// probeClaims claims that reapplying, scaling and promoting still work after the last upgrade.
 func (k *key) probes() []judge.Claim {
 	last := groupOf(k.legs[len(k.legs)-1].to)
 	var unchanged []string
@@ -260,7 +263,7 @@ func (k *key) probes() []judge.Claim {
 	}
 }
 
-// guards: how much the change of the version alone disturbs, and takes away.
+// guards returns the guards on disturbed Rollouts and on pruned fields.
 func (k *key) guards(limits map[string]float64) []judge.Guard {
 	disturbed, none := 0.0, 0.0
 	for _, c := range k.fates {
@@ -271,7 +274,7 @@ func (k *key) guards(limits map[string]float64) []judge.Guard {
 		}
 	}
 	first, last := k.legs[0], k.legs[len(k.legs)-1]
-	// While the CRDs change no controller runs, and their watches are cut.
+	// Exclude the CRD change: no controller runs then, and the watches on Rollouts are interrupted.
 	started := series.Window{From: first.step(stepStart), To: last.step(stepWatch)}
 	all := series.Window{From: first.step(stepStop), To: last.step(stepWatch)}
 	out := []judge.Guard{
@@ -287,7 +290,7 @@ func (k *key) guards(limits map[string]float64) []judge.Guard {
 	return out
 }
 
-// computed counts the Rollouts that were disturbed, and the fields that were lost.
+// computed returns the series that count disturbed Rollouts and pruned fields.
 func (k *key) computed(set *series.Set) []*series.Series {
 	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Doc: guardSentence, Resources: []string{rolloutResource, setResource, podResource}}
 	lost := &series.Series{Name: seriesLostSum, Unit: "fields", Doc: lostSentence}
@@ -323,7 +326,7 @@ func (k *key) computed(set *series.Set) []*series.Series {
 	return []*series.Series{disturbed, lost}
 }
 
-// count makes a series that begins with 0 and is one more at each of the times.
+// fillCounter makes s start at 0 and increase by one at each of the given times.
 func count(s *series.Series, begin time.Duration, at []time.Duration) {
 	s.Points = []series.Point{{T: begin}}
 	slices.Sort(at)

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// probe holds every Rollout that could be watched against a condition in a step.
+// probe evaluates a condition for every testable Rollout within one step.
 func (k *key) probe(set *series.Set, step string, holds func(c course, r *reader, in series.Interval) (string, bool)) judge.Finding {
 	in, ok := set.Resolve(series.Window{From: step, To: step})
 	if !ok {
@@ -34,7 +34,8 @@ func (k *key) probe(set *series.Set, step string, holds func(c course, r *reader
 	return t.finding(len(k.fates))
 }
 
-// butDegraded excepts the Rollouts that the last version does nothing for.
+// degradedSuffix returns a qualifier for the prediction text if the last release treats any Rollout
+// as invalid.
 func (k *key) butDegraded() string {
 	if slices.ContainsFunc(k.fates, func(c course) bool { return c.end.Invalid() }) {
 		return ", but the degraded"
@@ -42,7 +43,7 @@ func (k *key) butDegraded() string {
 	return ""
 }
 
-// reapplied: a manifest that is applied again has the predicted effect.
+// reapplyCheck checks that reapplying each manifest has the predicted effect.
 type reapplied struct{ *key }
 
 func (c reapplied) Predicted() string {
@@ -59,12 +60,12 @@ func (reapplied) Series() []string { return members{}.Series() }
 func (c reapplied) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepReapply, func(m course, r *reader, in series.Interval) (string, bool) {
 		got := r.observe(m.Member, in)
-		delete(got.changes, seriesGeneration) // a write may add or remove what only one version knows
+		delete(got.changes, seriesGeneration) // the write may add or remove fields that only one release knows
 		return fmt.Sprintf("was predicted to be %s: %s", m.again.Effect, got), got.is(m.again.Effect)
 	}), nil
 }
 
-// scaled: with one replica more there is one pod more, and no revision.
+// scaleUpCheck checks that adding one replica creates one pod and no new revision.
 type scaled struct{ *key }
 
 func (c scaled) Predicted() string { return "1 pod more each" + c.butDegraded() }
@@ -84,9 +85,9 @@ func (c scaled) Eval(set *series.Set) (judge.Finding, error) {
 	}), nil
 }
 
-// follow says whether ReplicaSets in their scale-down delay did as the controller has
-// them do when the Rollout gets one replica more: those of a blueGreen get one too,
-// those of a canary none (rollout/bluegreen.go:234 and rollout/canary.go:220, v1.8.2).
+// oldReplicaSetsScaledCorrectly reports whether ReplicaSets in their scale-down delay reacted
+// correctly to one more replica: each gains a pod in a blue-green Rollout, and none does in a
+// canary (rollout/bluegreen.go:234 and rollout/canary.go:220, v1.8.2).
 func (m Member) follow(l leaving) bool {
 	if m.Strategy == "blueGreen" {
 		return l.sets-l.ended <= l.made && l.made <= l.sets
@@ -94,7 +95,7 @@ func (m Member) follow(l leaving) bool {
 	return l.made == 0
 }
 
-// promoted: in the end every Rollout is Healthy.
+// promoteCheck checks that every Rollout ends Healthy after promotion.
 type promoted struct{ *key }
 
 func (c promoted) Predicted() string { return "all Healthy" + c.butDegraded() }

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// states are the last states of objects as they were received, each read once.
+// objectCache caches decoded objects, so that each resourceVersion is decoded once.
 type states struct{ known map[string]known }
 
 type known struct {
@@ -20,7 +20,7 @@ type known struct {
 	view series.View
 }
 
-// of is the last state of an object.
+// of returns the latest recorded state of the object with the given "namespace/name" key.
 func (s *states) of(rec *recorder.Recorder, resource, key string) (series.View, bool) {
 	namespace, name, _ := strings.Cut(key, "/")
 	for _, o := range rec.Objects(resource, namespace) {
@@ -38,7 +38,7 @@ func (s *states) read(resource string, o recorder.State) series.View {
 	}
 	now := known{rv: o.RV}
 	if err := json.Unmarshal(o.Body, &now.view); err != nil {
-		return series.View{} // is asked for again with the next version
+		return series.View{} // not cached, so the next call tries again
 	}
 	if s.known == nil {
 		s.known = map[string]known{}
@@ -47,7 +47,7 @@ func (s *states) read(resource string, o recorder.State) series.View {
 	return now.view
 }
 
-// all are the last states of the Rollouts by "namespace/name".
+// all returns the latest recorded state of each Rollout by "namespace/name".
 func (s *states) all(rec *recorder.Recorder) map[string]series.View {
 	out := map[string]series.View{}
 	for _, o := range rec.Objects(rolloutResource, "") {
@@ -56,9 +56,8 @@ func (s *states) all(rec *recorder.Recorder) map[string]series.View {
 	return out
 }
 
-// await waits until each of the Rollouts is as it is to be, and does what helps to
-// those that are not yet; nil: nothing does. Those in doubt, and those that were
-// rejected, are not waited for.
+// await waits until every given Rollout satisfies is. It calls help, if not nil, for each one that
+// does not yet. It skips untestable and rejected Rollouts.
 func (s *script) await(ctx context.Context, what string, members []Member, is func(Member, *series.View) bool, help func(Member, *series.View) error) error {
 	begin := s.st.Clock.Now()
 	if err := s.st.Recorder.Sync(ctx, rolloutResource); err != nil {
@@ -92,8 +91,8 @@ func (s *script) await(ctx context.Context, what string, members []Member, is fu
 	}
 }
 
-// calm waits until every Rollout is at rest and no Rollout, ReplicaSet or pod has
-// changed for a while.
+// waitUntilIdle waits until every Rollout has settled and no Rollout, ReplicaSet or pod has changed
+// for Params.IdlePeriod.
 func (s *script) calm(ctx context.Context) error {
 	begin, since, newest := s.st.Clock.Now(), s.st.Clock.Now(), uint64(0)
 	end := begin.Add(s.limit())
@@ -120,8 +119,8 @@ func (s *script) calm(ctx context.Context) error {
 	return fmt.Errorf("the fleet at rest: %w within %s", driver.ErrNotReached, s.limit())
 }
 
-// atRest says whether no Rollout is under way to anything, and no ReplicaSet about to go
-// before the end of the wait.
+// isIdle reports whether every Rollout has settled and no ReplicaSet is due to scale down before
+// end.
 func (s *script) atRest(end time.Time) bool {
 	now := s.states.all(s.st.Recorder)
 	for _, m := range s.members {
@@ -137,13 +136,14 @@ func (s *script) atRest(end time.Time) bool {
 	return true
 }
 
-// leaves says whether a ReplicaSet has pods that its scale-down deadline ends before a
-// time. Until then nothing changes: scaleDownDelaySeconds may be hours.
+// scalesDownBefore reports whether a ReplicaSet with pods has a scale-down deadline before the
+// given time. Later deadlines are not waited for, because scaleDownDelaySeconds can be hours.
 func leaves(v *series.View, before time.Time) bool {
 	deadline := v.Metadata.Annotations[deadlineAnnotation]
 	if deadline == "" || v.Spec.Replicas == nil || *v.Spec.Replicas == 0 {
 		return false
 	}
 	at, err := time.Parse(time.RFC3339, deadline)
-	return err != nil || at.Before(before) // one that cannot be read ends now: rollout/replicaset.go:302, v1.8.3
+	// the controller treats an invalid deadline as expired (rollout/replicaset.go:302, v1.8.3)
+	return err != nil || at.Before(before)
 }

@@ -1,5 +1,6 @@
-// Package upgradenoop is the scenario upgrade-noop: the Argo Rollouts controller is
-// replaced by another version of it while a fleet of Rollouts lies still.
+// Package upgradenoop implements the scenario upgrade-noop. It replaces the Argo Rollouts
+// controller with another release while all Rollouts are idle, and reports which Rollouts that
+// alone affects.
 package upgradenoop
 
 import (
@@ -11,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// Params are the scenario's parameters.
+// Params holds the parameters of upgrade-noop.
 type Params struct {
 	From   string            `json:"from" doc:"version that the fleet lives under: a release, or directory@release"`
 	To     string            `json:"to" doc:"version that takes its place"`
@@ -20,13 +21,13 @@ type Params struct {
 	Paused bool              `json:"paused" doc:"with fleet: Rollouts that come to a pause without end stay there; otherwise all are promoted"`
 	Calm   scenario.Duration `json:"calm" doc:"how long nothing may have changed before the version is"`
 	Watch  scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched after each change of the version"`
-	// Inventory is what was read of the fleet when the run was planned.
+	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
-	// Found: the fleet was there, on a cluster of somebody's.
+	// Live is set if the Rollouts already existed on a user's cluster.
 	Found bool `json:"found,omitempty" derived:"yes"`
 }
 
-// Scenario is upgrade-noop.
+// Scenario implements upgrade-noop.
 type Scenario struct{}
 
 var (
@@ -41,7 +42,8 @@ func (Scenario) Summary() string {
 	return "replace the controller by another version while nothing else changes: which Rollouts does that touch?"
 }
 
-// Needs: pods become ready by themselves, and are bound whatever the nodes are.
+// Needs requires simulated pods, which become ready without their images and can be bound to any
+// node.
 func (Scenario) Needs(any) cluster.Capabilities {
 	return cluster.Capabilities{cluster.ScriptedReadiness}
 }
@@ -54,16 +56,16 @@ func (Scenario) Defaults() any {
 	return &Params{From: "v1.8.3", To: "v1.9.2", Calm: scenario.Duration(3 * time.Second), Watch: scenario.Duration(20 * time.Second)}
 }
 
-// Releases are both versions, or one that is started anew.
+// Releases returns the old and the new controller release. They are the same for a restart.
 func (Scenario) Releases(params any) map[string][]string {
 	p := params.(*Params)
 	return scenario.Succession(p.From, p.To)
 }
 
-// ownNamespace is where objects without a namespace go, and half of a generated fleet.
+// defaultNamespace holds objects without a namespace, and half of the generated Rollouts.
 const ownNamespace = "drill"
 
-// read reads the fleet of the parameters.
+// read loads the user's manifests, or generates the built-in ones.
 func (p *Params) read() (*manifest.Fleet, error) {
 	if p.Fleet == "" {
 		return generated()
@@ -71,7 +73,7 @@ func (p *Params) read() (*manifest.Fleet, error) {
 	return manifest.Read(p.Fleet, ownNamespace)
 }
 
-// Load reads the fleet, and takes down what the prediction depends on.
+// Load reads the manifests and stores their Inventory in params.
 func (Scenario) Load(params any, dir func(string) string) error {
 	p := params.(*Params)
 	p.Fleet = manifest.Locate(dir("fleet"), p.Fleet)
@@ -97,8 +99,8 @@ func (Scenario) Check(params any, _ map[string]string) error {
 	return nil
 }
 
-// Expected is the script's own times, and a tenth of a second or so for each Rollout
-// to come to be, to be updated and to be asked again.
+// Expected estimates the run's duration: the script's fixed waits, plus about 100 ms each to
+// create, update and probe every Rollout.
 func (Scenario) Expected(params any) time.Duration {
 	p := params.(*Params)
 	legs := time.Duration(len(p.legs()))
@@ -113,14 +115,14 @@ func (Scenario) Guards() map[string]string {
 	return map[string]string{GuardDisturbed: guardSentence, GuardLost: lostSentence}
 }
 
-// leg is one change of the controller's version.
+// upgrade is one change of the controller's release.
 type leg struct {
 	from, to string
-	// again: the version was there before.
+	// isRevert is set for the change back to the original release.
 	again bool
 }
 
-// legs are the changes in order.
+// upgradeSequence returns the upgrade, followed by its reversal if Back is set.
 func (p *Params) legs() []leg {
 	out := []leg{{from: p.From, to: p.To}}
 	if p.Back {
@@ -129,7 +131,7 @@ func (p *Params) legs() []leg {
 	return out
 }
 
-// step is the name of a step of the leg.
+// step returns the name of one of the upgrade's script steps.
 func (l leg) step(what string) string {
 	if l.again {
 		return fmt.Sprintf("%s %s again", what, l.to)

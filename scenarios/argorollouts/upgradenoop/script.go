@@ -20,8 +20,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Steps of the script, which claims name as windows. Those of a change of the version
-// have its name behind them: see leg.step.
+// Names of the script steps, which claims use as time windows. The steps of an upgrade are followed
+// by the release; see upgrade.step.
 const (
 	stepDeploy  = "deploy the fleet"
 	stepUpdate  = "update the fleet"
@@ -37,16 +37,16 @@ const (
 	stepPromote = "promote the paused"
 )
 
-// Limits of waiting: they bound a run that goes wrong, none of them is a claim. A
-// fleet has longer, by so much for each Rollout.
+// Timeouts. They only bound a run that goes wrong, and no claim depends on them. Each Rollout adds
+// settleForEach to settleLimit.
 const (
 	settleLimit   = 60 * time.Second
 	settleForEach = 500 * time.Millisecond
-	// look is the time between two looks at what was recorded already.
+	// pollInterval is how often the script checks the recorded state.
 	look = 200 * time.Millisecond
 )
 
-// script is the script under way.
+// upgradeScript holds the state of an upgrade-noop run.
 type script struct {
 	*Params
 	st       *driver.Stage
@@ -56,8 +56,8 @@ type script struct {
 	states   states
 }
 
-// Script brings the fleet up under the first version, changes the version, and asks
-// the fleet whether it still works.
+// Script deploys the Rollouts under the old controller, upgrades the controller, and checks that
+// the Rollouts still work.
 func (Scenario) Script(ctx context.Context, params any, st *driver.Stage) error {
 	p := params.(*Params)
 	if p.Inventory == nil {
@@ -89,7 +89,7 @@ func (s *script) play(ctx context.Context) error {
 	return nil
 }
 
-// step is one step of the stage.
+// step runs do as a recorded script step.
 func (s *script) step(ctx context.Context, name string, do func(context.Context) error) error {
 	return s.st.Step(ctx, name, do)
 }
@@ -110,7 +110,7 @@ func (s *script) setUp(ctx context.Context) error {
 	return nil
 }
 
-// change puts each version in the place of the one before.
+// runUpgrades replaces the CRDs and the controller for each upgrade in turn.
 func (s *script) change(ctx context.Context) error {
 	for _, l := range s.legs() {
 		before := s.bodies()
@@ -132,7 +132,7 @@ func (s *script) change(ctx context.Context) error {
 	return nil
 }
 
-// watch lets time go by.
+// watch waits for the watch period, and returns an error if the controller has exited.
 func (s *script) watch(ctx context.Context) error {
 	if err := s.st.Pass(ctx, s.Watch.Std()); err != nil {
 		return err
@@ -140,8 +140,8 @@ func (s *script) watch(ctx context.Context) error {
 	return s.st.Controller.Ended()
 }
 
-// probe asks the fleet, after the last version was watched, for what it did before.
-// Without a controller there is nobody to ask.
+// probe reapplies, scales and promotes the Rollouts after the last upgrade. It does nothing if the
+// controller has exited.
 func (s *script) probe(ctx context.Context) error {
 	if s.st.Controller.Ended() != nil {
 		return nil
@@ -157,8 +157,8 @@ func (s *script) probe(ctx context.Context) error {
 	return nil
 }
 
-// ask holds every manifest that the first version takes against the CRDs that are there
-// now, without a write.
+// dryRunManifests applies each previously accepted manifest as a dry run against the current CRDs,
+// and records rejections.
 func (s *script) ask(ctx context.Context) error {
 	for i, ro := range s.fleet.Rollouts {
 		if !s.there(s.members[i]) {
@@ -172,8 +172,7 @@ func (s *script) ask(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// apply merges a manifest into what is stored, as tools do that apply what is kept in
-// a repository: lists are replaced.
+// apply merge-patches a manifest onto the stored object. It replaces lists, as GitOps tools do.
 func (s *script) apply(ctx context.Context, o manifest.Object, opts ...client.PatchOption) error {
 	body, err := json.Marshal(o.Object)
 	if err != nil {
@@ -186,7 +185,7 @@ func bareOf(o manifest.Object) *unstructured.Unstructured {
 	return bulkapply.Bare(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
 }
 
-// reapply applies every Rollout's manifest, and waits until nothing follows any more.
+// reapply applies every Rollout's manifest again and waits until the cluster is idle.
 func (s *script) reapply(ctx context.Context) error {
 	for i, ro := range s.fleet.Rollouts {
 		if !s.there(s.members[i]) {
@@ -199,7 +198,7 @@ func (s *script) reapply(ctx context.Context) error {
 	return s.calm(ctx)
 }
 
-// scale gives every Rollout one replica more.
+// scale adds one replica to every Rollout that is neither autoscaled nor paused by spec.paused.
 func (s *script) scale(ctx context.Context) error {
 	for _, m := range s.members {
 		v, there := s.states.of(s.st.Recorder, rolloutResource, m.Key())
@@ -214,7 +213,7 @@ func (s *script) scale(ctx context.Context) error {
 	return s.calm(ctx)
 }
 
-// promote promotes fully whatever is not.
+// promote fully promotes every Rollout that still has an update in progress.
 func (s *script) promote(ctx context.Context) error {
 	awake := func(m Member) bool {
 		v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
@@ -235,7 +234,7 @@ func (s *script) patch(ctx context.Context, version, kind, namespace, name strin
 	return nil
 }
 
-// settled says whether a Rollout is under way to nothing.
+// isSettled reports whether a Rollout's phase is Healthy, Paused or Degraded.
 func settled(v *series.View) bool {
 	return slices.Contains([]string{"Healthy", "Paused", "Degraded"}, v.Status.Phase)
 }

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Names of the series, each of which is a family with one for each object.
+// Series name prefixes. Each has one series per object.
 const (
 	seriesRevision   = "revision"
 	seriesHash       = "pod hash"
@@ -28,15 +28,15 @@ const (
 	seriesRoutes     = "routes"
 	seriesSubsets    = "subsets"
 	seriesRuns       = "analysis run"
-	// seriesRejected and seriesLost are the script's own findings, line by line.
+	// seriesRejected and seriesLost hold the lines that the script logs.
 	seriesRejected = "rejected"
 	seriesLost     = "lost"
-	// seriesDisturbed and seriesLostSum are counted from the others.
+	// seriesDisturbed and seriesLostSum are computed from the other series.
 	seriesDisturbed = "rollouts disturbed"
 	seriesLostSum   = "fields lost"
 )
 
-// Components in whose names the script writes down what it finds.
+// Component names under which the script logs its findings.
 const (
 	logLost = "reckon/lost"
 )
@@ -48,11 +48,11 @@ const (
 	podResource     = "pods"
 )
 
-// deadlineAnnotation is on a ReplicaSet that is about to go
+// deadlineAnnotation marks a ReplicaSet in its scale-down delay
 // (pkg/apis/rollouts/v1alpha1/types.go, DefaultReplicaSetScaleDownDeadlineAnnotationKey, v1.8.3).
 const deadlineAnnotation = "scale-down-deadline"
 
-// definitions are the series of any fleet.
+// definitions returns the scenario's series.
 func definitions() []series.Definition {
 	gone := series.Text("")
 	rollout := func(name string, value func(*series.View) series.Value) series.Definition {
@@ -121,7 +121,7 @@ func size(v *series.View) float64 {
 	return float64(*v.Spec.Replicas)
 }
 
-// routes are the routes of a VirtualService with their weights: "primary: stable 100, canary 0".
+// routes formats a VirtualService's routes and weights, such as "primary: stable 100, canary 0".
 func routes(v *series.View) string {
 	var out []string
 	for _, r := range v.Spec.HTTP {
@@ -134,7 +134,7 @@ func routes(v *series.View) string {
 	return strings.Join(out, "; ")
 }
 
-// subsets are those of a DestinationRule with the hashes that they select.
+// subsets formats a DestinationRule's subsets with the hashes that they select.
 func subsets(v *series.View) string {
 	var out []string
 	for _, s := range v.Spec.Subsets {

@@ -5,14 +5,14 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// Touch is what another version of the controller does to a Rollout by taking over.
+// UpgradeImpact is the predicted effect of a controller upgrade on one Rollout.
 type Touch struct {
 	Rollout manifest.Object
 	Effect  rollouts.Effect
 	Why     string
 }
 
-// Touches are those of a fleet, of the Rollouts that are touched.
+// PredictImpacts returns the impact on each valid Rollout in f that the upgrade affects.
 func Touches(f *manifest.Fleet, from, to string) []Touch {
 	p := &Params{From: from, To: to}
 	p.Inventory = p.inventory(f)
@@ -25,5 +25,5 @@ func Touches(f *manifest.Fleet, from, to string) []Touch {
 	return out
 }
 
-// Disturbs says whether pods or traffic move.
+// IsDisruptive reports whether the impact replaces pods or moves traffic.
 func (t Touch) Disturbs() bool { return t.Effect != rollouts.Rewritten }
