@@ -65,14 +65,12 @@ jobs:
   tests:
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [test-recordings, test-race]
     steps:
     - uses: actions/checkout@v7
     - uses: actions/setup-go@v7
       with:
         go-version: '1.26.x'
         check-latest: true
-    - run: make ${{ matrix.target }}
+    - run: make test-recordings
+    - run: make test-race
+      if: ${{ !cancelled() }}

@@ -13,10 +13,6 @@ jobs:
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [lint, test]
     steps:
     - uses: actions/checkout@v7
       with:
@@ -30,11 +26,12 @@ jobs:
         check-latest: true
     # Built components only: the directory beside them holds the private keys of clusters.
     - uses: actions/cache@v5
-      if: matrix.target == 'test'
       with:
         path: |
           ~/.cache/reckon/bin
           ~/.cache/reckon/pins
         key: components-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.mod', 'harness/infra/toolchain/**') }}
         restore-keys: components-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-
-    - run: make ${{ matrix.target }}
+    - run: make lint
+    - run: make test
+      if: ${{ !cancelled() }}

@@ -29,6 +29,7 @@ func TestCommandsThatAreWrittenDownExist(t *testing.T) {
 		least int
 	}{
 		"the nightly workflow": {workflow(t, ".github/workflows/nightly.yml"), 5},
+		"pull requests":        {workflow(t, ".github/workflows/pull-request.yml"), 2},
 		"the nightly script":   {strings.Split(text(t, ".ci/nightly"), "\n"), 3},
 		"the README and pages": {blocks(pages(t), "```(?:sh|console)\n"), 60},
 		"what was promised":    {blocks(text(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
