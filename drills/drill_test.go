@@ -33,7 +33,7 @@ func readFile(t *testing.T, path string) []byte {
 	return text
 }
 
-// planned loads a drill and plans it: what `reckon plan FILE` does.
+// planned loads and plans a drill, as `reckon plan FILE` does.
 func planned(source string, text []byte) (*plan.Plan, error) {
 	d, err := drills.Load(source, text)
 	if err != nil {
@@ -58,8 +58,7 @@ func TestValidDrillsArePlanned(t *testing.T) {
 	}
 }
 
-// TestInvalidDrillsAreRefused holds the errors of all invalid drills, one line
-// each, against one golden file, so that they can be read together.
+// The errors of all invalid drills are in one golden file, so that they can be reviewed together.
 func TestInvalidDrillsAreRefused(t *testing.T) {
 	t.Parallel()
 	var all bytes.Buffer
@@ -78,8 +77,7 @@ func TestInvalidDrillsAreRefused(t *testing.T) {
 	golden.Check(t, "invalid.golden", all.Bytes())
 }
 
-// tooFine are mistakes that a JSON schema cannot express, or that are none in
-// JSON: these files satisfy the schema and are refused all the same.
+// acceptedBySchema lists invalid drills whose mistakes a JSON schema cannot express.
 var tooFine = map[string]bool{
 	"invalid-at-weight-never-reached.yaml":      true,
 	"invalid-controller-manager-newer.yaml":     true,
@@ -105,7 +103,7 @@ func TestSchemaAgreesWithStrictLoading(t *testing.T) {
 	validate := func(file string) (error, bool) {
 		doc, err := strictyaml.Parse(file, readFile(t, file))
 		if err != nil {
-			return nil, false // no JSON
+			return nil, false // not representable as JSON
 		}
 		raw, err := doc.Root().JSON()
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 
 const small = `{"apiVersion": "reckon/v1", "kind": "Drill", "metadata": {"name": "mine"}, "spec": {"scenarios": [{"name": "scaling"}]}}`
 
-// Files as they are named in the folder that one stands in.
+// Find resolves names of files in the working directory.
 func TestFindInThisFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"d.json", "d.txt", "d.yaml", "default", "scaling", "drill"} {
@@ -21,7 +21,7 @@ func TestFindInThisFolder(t *testing.T) {
 	}
 	for arg, want := range map[string]string{
 		"d.json": "mine", "d.txt": "mine", "d.yaml": "mine", "drill": "mine", "./default": "mine",
-		"default": "default", "scaling": "scaling", // a name that reckon has means the same in every folder
+		"default": "default", "scaling": "scaling", // built-in names take precedence over files
 	} {
 		d, err := drills.Find(arg)
 		if err != nil || d.Metadata.Name != want {
@@ -30,7 +30,7 @@ func TestFindInThisFolder(t *testing.T) {
 	}
 }
 
-// A drill that somebody pipes in: by standard input, or by the path that a shell gives it.
+// Find reads a drill from standard input or from a /dev/fd path.
 func TestFindInStreams(t *testing.T) {
 	stdin := os.Stdin
 	t.Cleanup(func() { os.Stdin = stdin })
@@ -51,7 +51,7 @@ func TestFindInStreams(t *testing.T) {
 				arg = fmt.Sprintf("/dev/fd/%d", from.Fd())
 			}
 			go func() {
-				_, _ = to.WriteString(c.text) // who reads goes away when it is too much
+				_, _ = to.WriteString(c.text) // the reader stops at the size limit
 				_ = to.Close()
 			}()
 			d, err := drills.Find(arg)

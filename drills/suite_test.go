@@ -15,14 +15,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// TestDrill runs a drill as a Ginkgo suite, for people who prefer `go test` or
-// the ginkgo command:
+// TestDrill runs a drill as a Ginkgo suite, for use with `go test` or the ginkgo command:
 //
 //	RECKON_DRILL=rollback-versions go test ./drills -v -run TestDrill -ginkgo.label-filter=argo-rollouts-v1.8.2
 //
-// RECKON_DRILL names a shipped drill, a scenario or the absolute path of a
-// drill file. Runs go to results/runs as those of `reckon run` do, and because
-// the test looks there at its end, go test never answers from its cache.
+// RECKON_DRILL names a built-in drill, a scenario or the absolute path of a drill file. Runs are
+// written to results/runs. The test reads that directory at the end, so that go test never caches
+// its result.
 func TestDrill(t *testing.T) {
 	name := os.Getenv("RECKON_DRILL")
 	if name == "" {
@@ -51,7 +50,7 @@ func TestDrill(t *testing.T) {
 	s.Register(ctx)
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	config, reporter := ginkgo.GinkgoConfiguration()
-	config.FailOnEmpty = true // a filter that selects nothing must not be green
+	config.FailOnEmpty = true // fail if the filter selects nothing
 	ginkgo.RunSpecs(t, p.Drill, config, reporter)
 	if runs, err := os.ReadDir(filepath.Join(results, "runs")); err == nil {
 		t.Logf("%d entries in %s/runs, the newest run is latest", len(runs), results)

@@ -27,14 +27,14 @@ func TestAFileIsReplacedAsAWhole(t *testing.T) {
 	wantOnly(t, filepath.Dir(path), "verdict.json")
 }
 
-// A pipe stays one, and so do /dev/null and the terminal.
+// WriteFile writes to a pipe instead of replacing it. The same applies to /dev/null and terminals.
 func TestAPipeIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	pipe, err := os.OpenFile(path, os.O_RDWR, 0) // which waits for nobody
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0) // O_RDWR does not block
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,6 @@ func TestWhatCannotBeWrittenLeavesNothing(t *testing.T) {
 	wantOnly(t, dir, "verdict.json")
 }
 
-// On a full disk the text of before stays.
 func TestAFullDiskKeepsWhatWasThere(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

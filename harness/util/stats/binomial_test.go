@@ -9,8 +9,7 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// added adds up binomial probabilities of from to to one by one, from the
-// smallest on.
+// binomialSum adds the binomial probabilities of all k between from and to, inclusive.
 func added(from, to, n int64, p float64) float64 {
 	sum := 0.0
 	for k := from; k <= to; k++ {
@@ -59,8 +58,7 @@ func TestIntervalEndsWhereItGetsRare(t *testing.T) {
 	})
 }
 
-// TestIntervalCoversTheTrueShare adds up exactly what is outside: the sum over
-// all k whose interval has not the true share is below 1 - level.
+// The total probability of all k whose interval misses the true proportion is at most 1 - level.
 func TestIntervalCoversTheTrueShare(t *testing.T) {
 	t.Parallel()
 	for _, level := range []float64{0.9, 0.99} {
@@ -84,8 +82,8 @@ func TestIntervalCoversTheTrueShare(t *testing.T) {
 	}
 }
 
-// TestKnownIntervals: n = 10, k = 3 is a standard example, the rest are closed
-// forms: of none of n, the upper end is 1 - rare^(1/n).
+// n = 10, k = 3 is a textbook example. For k = 0 the upper bound has the closed form 1 -
+// rare^(1/n).
 func TestKnownIntervals(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -109,8 +109,7 @@ func TestFoundIsThatOfBenjaminiAndHochberg(t *testing.T) {
 	}
 }
 
-// What is the shift from a to b is the opposite of that from b to a, and the
-// estimate lies in its interval.
+// Swapping the samples negates the shift, and the estimate lies within its interval.
 func TestShiftIsSymmetric(t *testing.T) {
 	t.Parallel()
 	sample := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) float64 { return float64(rapid.IntRange(-50, 50).Draw(t, "value")) }), 1, 9)
@@ -129,8 +128,7 @@ func TestShiftIsSymmetric(t *testing.T) {
 	})
 }
 
-// Where nothing differs no more than alpha of all ways to part a sample in two look
-// as if something did.
+// At most a fraction alpha of all ways to split one sample in two may be significant.
 func TestLevelIsKept(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -8,8 +8,7 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
-// FuzzDrill: whatever a drill file holds, reading it ends in a drill or in an
-// error of one line.
+// FuzzDrill checks that any input gives either a drill or a one-line error.
 func FuzzDrill(f *testing.F) {
 	for _, text := range []string{
 		"", "a: b\n", "- - - -", "{a: {b: [", "? [a]\n: b\n", "a: &a [*a]\n", "a: !!binary x\n", "%YAML 9\n---\n", "\xff\xfe", "a: \"\\n\"\n", "<<: {a: b}\n",

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
-// order is a struct with every kind of field that files are decoded into.
+// order has a field of every supported kind.
 type order struct {
 	Name   string             `json:"name"`
 	Count  int                `json:"count"`
@@ -42,7 +42,7 @@ type inner struct {
 	Label  string `json:"label"`
 }
 
-// form is a mapping or, in short, a text.
+// form implements Shaped and accepts only a mapping.
 type form struct{ inner }
 
 func (form) Shape() any { return inner{} }
@@ -257,7 +257,7 @@ func TestValueOnItsOwnIsDecodedUnderAKey(t *testing.T) {
 	}
 }
 
-// Values as people paste and type them.
+// ParseValue accepts values as users type or paste them.
 func TestParseValueAsGiven(t *testing.T) {
 	t.Parallel()
 	list := []inner{{Weight: 5}, {Weight: 10}}
@@ -292,7 +292,7 @@ func TestParseValueAsGiven(t *testing.T) {
 	}
 }
 
-// Texts as editors and shells save them.
+// Parse accepts the encodings that editors and shells write.
 func TestEncodings(t *testing.T) {
 	t.Parallel()
 	encoded := func(order binary.AppendByteOrder, text string) []byte {
@@ -332,7 +332,7 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// What would take the parser gigabytes is refused before it begins.
+// Input that would cost the parser gigabytes is rejected before parsing.
 func TestDeepNestingCostsNothing(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{"[", "{a: ", "- ", "? ", "[{", "!!a "} {

@@ -100,8 +100,7 @@ func TestLinesAreThoseOfTheFile(t *testing.T) {
 	}
 }
 
-// TestEveryFieldIsFound: a field's line is that on which its text is written, however the
-// mappings around it are.
+// Find returns the line of every field in randomly nested mappings.
 func TestEveryFieldIsFound(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

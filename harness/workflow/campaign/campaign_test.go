@@ -18,13 +18,13 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// began is when campaigns of tests begin.
+// began is the start time of all test campaigns.
 var began = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
 const (
 	drill = "rollback-versions"
 	cell  = "rollback-window[argo-rollouts=v1.8.2,routing=services]"
-	// baseline is a run of that cell by a real controller.
+	// baseline is a real recording of that cell.
 	baseline = "../../../results/baselines/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
 )
 
@@ -41,7 +41,7 @@ func planOf(t *testing.T, o plan.Overrides) *plan.Plan {
 	return p
 }
 
-// begin begins a campaign with one cell of the drill.
+// begin creates a campaign with one cell of the drill.
 func begin(t *testing.T, results string) *campaign.Campaign {
 	t.Helper()
 	p := planOf(t, plan.Overrides{})
@@ -56,7 +56,7 @@ func begin(t *testing.T, results string) *campaign.Campaign {
 	return c
 }
 
-// add makes a directory of a run of the campaign with files of the baseline.
+// add creates a run directory for the campaign and copies the given baseline files into it.
 func add(t *testing.T, results string, c *campaign.Campaign, name string, files ...string) engine.RunDir {
 	t.Helper()
 	dir := engine.RunDir(filepath.Join(results, engine.RunsDir, name))
@@ -97,7 +97,7 @@ func TestWhatIsRunAgain(t *testing.T) {
 	for name, c := range map[string]struct {
 		runs func(t *testing.T, results string, c *campaign.Campaign)
 		done bool
-		// again is what is said of a run that does not count, differs of a refusal.
+		// again is the expected reason for a rerun, and differs the expected mismatch error.
 		again, differs string
 	}{
 		"what never began": {runs: func(*testing.T, string, *campaign.Campaign) {}},
@@ -161,7 +161,7 @@ func TestWhatIsRunAgain(t *testing.T) {
 				if len(done) != 1 || len(left) != 0 || done[0].Repetition != 1 || done[0].Report.Verdict.Cell != cell {
 					t.Fatalf("done %v, left %v", done, left)
 				}
-				for _, file := range []string{engine.HTMLFile, engine.JUnitFile} { // which the baseline has not
+				for _, file := range []string{engine.HTMLFile, engine.JUnitFile} { // missing from the baseline
 					if _, err := os.Stat(done[0].Dir.File(file)); err != nil {
 						t.Error(err)
 					}
@@ -211,7 +211,7 @@ func TestOneProcessHoldsACampaign(t *testing.T) {
 	again.Release()
 }
 
-// The name of a dead holder stays in the lock, and keeps nobody out.
+// A lock file that names a dead process does not block resuming.
 func TestADeadHolderHoldsNothing(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
@@ -221,7 +221,7 @@ func TestADeadHolderHoldsNothing(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	self.Start++ // another process that had this id
+	self.Start++ // another process with the same PID
 	if err := os.WriteFile(filepath.Join(results, "campaigns", c.ID, "lock"), []byte(self.String()+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 	for name, c := range map[string]struct {
 		today  plan.Overrides
 		change func(m *campaign.Manifest, today *plan.Plan)
-		want   string // empty: nothing differs
+		want   string // empty if nothing differs
 	}{
 		"nothing":                     {},
 		"how many at a time":          {today: plan.Overrides{Parallel: 4}},
@@ -58,7 +58,7 @@ func TestWhatDiffersIsSaid(t *testing.T) {
 	}
 }
 
-// key changes what a campaign's manifest has of the answer key.
+// changePrediction returns a function that edits the prediction stored in a manifest.
 func key(change func(*campaign.Key)) func(*campaign.Manifest, *plan.Plan) {
 	return func(m *campaign.Manifest, _ *plan.Plan) {
 		k := m.Keys[cell]
@@ -67,7 +67,7 @@ func key(change func(*campaign.Key)) func(*campaign.Manifest, *plan.Plan) {
 	}
 }
 
-// What a manifest says is the same when it is read again.
+// A manifest that is read back still matches its plan.
 func TestAManifestThatIsReadAgainDiffersInNothing(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()

@@ -16,11 +16,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// dealt are the cells that the shards of these tests run together.
+// shardedCells is the total number of cells across all shards in these tests.
 const dealt = 4
 
-// shard is a part of a campaign with a baseline for each of its cells, in a folder of its
-// own below dir.
+// shard creates a finished shard below dir from baseline recordings and returns its results
+// directory.
 func shard(t *testing.T, dir string, number, of int, o plan.Overrides) (results string) {
 	t.Helper()
 	results = filepath.Join(dir, plan.Shard{Number: number, Of: of}.String(), "results")

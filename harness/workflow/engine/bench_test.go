@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-// BenchmarkJudge judges the recording of an ordinary run, of some 2 MB.
+// BenchmarkJudge judges a typical recording of about 2 MB.
 func BenchmarkJudge(b *testing.B) {
 	const rounds = 50
 	const dir = "../../../results/baselines/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"

@@ -21,20 +21,20 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// fleet makes clusters of nothing and notes what becomes of them.
+// fakeClusters records the starts and removals of fake clusters.
 type estate struct {
-	server *httptest.Server // the API server of all of them, which refuses everything
+	server *httptest.Server // a shared API server that rejects every request
 
 	mu     sync.Mutex
 	events []string
 	up     int
-	most   int // at a time
-	logs   int // times that they were collected
-	// upErr fails each start; downErr the removals that are left to fail.
+	most   int // most clusters running at once
+	logs   int // calls of CollectLogs
+	// upErr fails every start. downErr fails the next downFail removals.
 	upErr    error
 	downErr  error
 	downFail int
-	starting chan struct{} // closed at the first start, after which it waits for the end of its context
+	starting chan struct{} // if set, Up closes it and blocks until canceled
 }
 
 func newEstate(t *testing.T) *estate {
@@ -48,7 +48,7 @@ func (f *estate) note(format string, args ...any) {
 	f.events = append(f.events, fmt.Sprintf(format, args...))
 }
 
-// hollow is a cluster of nothing.
+// fakeCluster is a cluster without any processes.
 type hollow struct {
 	cluster.Cluster
 	fleet *estate
@@ -56,7 +56,7 @@ type hollow struct {
 	done  chan struct{}
 }
 
-// shipyard is the provider of one version's clusters.
+// fakeProvider starts fake clusters of one Kubernetes version.
 type shipyard struct {
 	cluster.Provider
 	fleet   *estate
@@ -118,7 +118,7 @@ func (f *estate) engine(t *testing.T) *Engine {
 	}
 }
 
-// cellsOf are cells that share clusters, one for each version of Kubernetes.
+// cellsOf returns one cluster-sharing cell for each Kubernetes version.
 func cellsOf(t *testing.T, drill string, o plan.Overrides, versions ...string) []plan.Cell {
 	t.Helper()
 	var out []plan.Cell
@@ -243,8 +243,8 @@ func TestWhatATearDownLeftIsTold(t *testing.T) {
 	})
 }
 
-// A namespace that does not go, for a finalizer of somebody's or else, costs the
-// cluster, and nothing more if the cluster goes.
+// If a namespace cannot be deleted, for example because of a finalizer, the cluster is replaced and
+// no error is reported.
 func TestAClusterThatCannotBeVacatedServesNoFurtherRun(t *testing.T) {
 	t.Parallel()
 	f := newEstate(t)
@@ -272,7 +272,7 @@ func TestAnInterruptedRunRemovesItsClusterWithoutEmptyingIt(t *testing.T) {
 	var said []string
 	e.Progress = func(p Progress) {
 		said = append(said, p.Text)
-		cancel() // at the first thing that is done
+		cancel() // at the first progress message
 	}
 	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.Kind, Repeat: 2}, "v1.37.2")
 	e.Expect(cells)

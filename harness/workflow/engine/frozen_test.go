@@ -28,17 +28,18 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// drillNamespace is where a run that has a cluster of its own has its workload.
+// drillNamespace is the workload's namespace on a dedicated cluster.
 const drillNamespace = "drill"
 
-// frozen does something to a cluster while one of its processes stands still for a time.
+// frozen returns a disturbance that stops the named process with SIGSTOP for a while and calls
+// meddle meanwhile.
 func frozen(name string, long time.Duration, meddle func(context.Context, cluster.Cluster) error) func(context.Context, cluster.Cluster) error {
 	return func(ctx context.Context, c cluster.Cluster) error {
 		if err := sendTo(c, name, syscall.SIGSTOP); err != nil {
 			return err
 		}
 		meddled := make(chan error, 1)
-		go func() { meddled <- meddle(ctx, c) }() // a server that stands still answers afterwards
+		go func() { meddled <- meddle(ctx, c) }() // may block until the process resumes
 		select {
 		case <-time.After(long):
 		case <-ctx.Done():
@@ -47,7 +48,7 @@ func frozen(name string, long time.Duration, meddle func(context.Context, cluste
 	}
 }
 
-// scaleUp is a change that Argo Rollouts has to follow.
+// scaleUp makes a change that Argo Rollouts must react to.
 func scaleUp(ctx context.Context, c cluster.Cluster) error {
 	client, err := dynamic.NewForConfig(c.RESTConfig())
 	if err != nil {
@@ -58,7 +59,7 @@ func scaleUp(ctx context.Context, c cluster.Cluster) error {
 	return err
 }
 
-// losePod is a loss that the controller manager has to make good.
+// losePod deletes a pod that the controller manager must replace.
 func losePod(ctx context.Context, c cluster.Cluster) error {
 	kube, err := kubernetes.NewForConfig(c.RESTConfig())
 	if err != nil {
@@ -72,8 +73,8 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 	return pods.Delete(ctx, list.Items[0].Name, metav1.DeleteOptions{})
 }
 
-// While a part stands still, nothing moves that it would move: a quiet period in which
-// something was to move must not end green, however short it is.
+// A frozen component cannot react to changes. A quiet period that is quiet only for that reason
+// must not pass, however short it is.
 func TestNothingMovesWhileAPartStandsStill(t *testing.T) {
 	t.Parallel()
 	for part, meddle := range map[string]func(context.Context, cluster.Cluster) error{
@@ -112,7 +113,8 @@ func TestAPartThatStandsStillForGoodLeavesItOpen(t *testing.T) {
 	}
 }
 
-// A controller that takes longer for a pass than the ramp for a pod goes as predicted.
+// The prediction holds even if a reconcile takes longer than the interval between pods becoming
+// ready.
 func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -126,7 +128,7 @@ func TestAControllerThatHesitatesIsNoSurprise(t *testing.T) {
 	wantPass(t, r.judged())
 }
 
-// awaitSize waits until so many pods of v1 are wanted.
+// awaitSize waits until the ReplicaSet of v1 has the given desired size.
 func awaitSize(ctx context.Context, c cluster.Cluster, size int32) error {
 	kube, err := kubernetes.NewForConfig(c.RESTConfig())
 	if err != nil {

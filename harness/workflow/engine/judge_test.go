@@ -9,11 +9,11 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// What a cluster offers decides which claims there are.
+// A cluster's capabilities determine the claims, so they must be known.
 func TestACapabilityThatIsNotKnownIsNoAnswerKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		cluster recording.Cluster
-		want    string // in the error; empty: there is an answer key
+		want    string // expected in the error; empty for success
 	}{
 		"embedded, before recordings said":  {recording.Cluster{Provider: cluster.Embedded}, ""},
 		"a cluster that was never there":    {recording.Cluster{}, ""},

@@ -30,7 +30,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// kindRig is an engine on real clusters.
+// kindRig is an engine that uses kind clusters.
 type kindRig struct {
 	*engine.Engine
 	t        *testing.T
@@ -40,7 +40,7 @@ type kindRig struct {
 	said     *progress
 }
 
-// small is a rollback that a busy machine plays in a minute.
+// small configures a rollback that takes about a minute on a busy machine.
 var small = []string{"replicas=3", "minPodsPerReplicaSet=1", "ramp=2s", "quiet=2s", "rate=50"}
 
 func newKindRig(t *testing.T) *kindRig {
@@ -93,8 +93,8 @@ func (r *kindRig) judged() *engine.Outcome {
 	return out
 }
 
-// One cluster serves all of these runs, one after the other: each finds nothing
-// of those before, whatever became of them.
+// All subtests run in sequence on one cluster. None may see leftovers of an earlier one, even a
+// failed one.
 func TestRunsOnRealPods(t *testing.T) {
 	r := newKindRig(t)
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestRunsOnRealPods(t *testing.T) {
 		{"an istiod that goes away leaves its claims open", istiodGone},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := *r // the engine's clusters are shared all the same
+			r := *r // the copy shares the engine's clusters
 			r.t, r.Disturb = t, nil
 			c.play(t, &r)
 		})
@@ -140,8 +140,8 @@ func sameClaim(a, b judge.ClaimResult) bool {
 	return a.ID == b.ID && a.Status == b.Status && a.Observed == b.Observed
 }
 
-// disturb deletes the pods of a label, at once, when the rollback begins: in a
-// namespace, or where the namespace is not known before, everywhere.
+// disturb force-deletes the pods that match selector when the rollback starts. An empty namespace
+// means all namespaces.
 func (r *kindRig) disturb(name, namespace, selector string) {
 	r.Disturb = []engine.Disturbance{{
 		Name: name, Step: rollouts.LegRollback, Shared: true,
@@ -165,8 +165,8 @@ func deletePods(ctx context.Context, c cluster.Cluster, namespace, selector stri
 	return err
 }
 
-// Clients keep their routes while istiod is away; what it did not deliver
-// meanwhile nobody can tell.
+// Clients keep their routes while istiod is down, but missed updates make the delivery claim
+// inconclusive.
 func istiodGone(t *testing.T, r *kindRig) {
 	r.disturb("istiod is killed", istio.Namespace, "app=istiod")
 	out := r.judged()
@@ -188,7 +188,7 @@ func clientGone(t *testing.T, r *kindRig) {
 	}
 }
 
-// A controller that crashes is restarted by its kubelet, and is another one then.
+// A controller that is killed and replaced makes the run invalid.
 func controllerGone(t *testing.T, r *kindRig) {
 	r.disturb("the controller is killed", "", "app.kubernetes.io/name="+scenario.ArgoRollouts)
 	out := r.judged()

@@ -21,8 +21,8 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic/xdsfleet"
 )
 
-// TestMain plays a fleet of proxies when it is started as one. It also looks, when all runs are over, for what they left in this
-// process: goroutines and open files.
+// TestMain acts as the proxy process if it is started with the argument "fleet". Otherwise it runs
+// the tests and checks for leaked goroutines and open files.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "fleet" {
 		os.Exit(playFleet(os.Args[2:]))
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// playFleet is what reckon-traffic does.
+// runProxies does the same as `reckon-traffic fleet`.
 func playFleet(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -56,10 +56,10 @@ func playFleet(args []string) int {
 	return 0
 }
 
-// settle waits until nothing is left, and returns what is after its patience:
-// connections to a killed server take a moment to be closed.
+// settle waits for leaked goroutines and files to disappear, and describes those that remain.
+// Connections to a killed server take a moment to close.
 func settle(files int) string {
-	const patience = 10 * time.Minute // of a failure: what ends is seen at once
+	const patience = 10 * time.Minute // reached only on failure
 	for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 		left := goroutinesOfRuns()
 		if n := openFiles(); n > files {
@@ -74,12 +74,12 @@ func settle(files int) string {
 func openFiles() int {
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		panic(err) // Linux without /proc runs none of this
+		panic(err) // these tests require /proc
 	}
 	return len(entries)
 }
 
-// goroutinesOfRuns are the stacks of our goroutines and of clients' but the caller's.
+// goroutinesOfRuns returns the stacks of Reckon's and its clients' goroutines, except the caller's.
 func goroutinesOfRuns() []string {
 	buf := make([]byte, 16<<20)
 	var out []string

@@ -29,7 +29,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// meshScenario plays a script with istiod and proxies, and predicts nothing.
+// meshScenario runs a script with istiod and proxies. It has no predictions.
 type meshScenario struct {
 	play func(ctx context.Context, st *driver.Stage) error
 }
@@ -50,7 +50,7 @@ func (m meshScenario) Script(ctx context.Context, _ any, st *driver.Stage) error
 	return m.play(ctx, st)
 }
 
-// meshRun is one run of a script, without a verdict.
+// meshRun is one run of a script that is recorded but not judged.
 type meshRun struct {
 	*run
 	t        *testing.T
@@ -84,7 +84,7 @@ func newMeshRun(t *testing.T, provider string, play func(ctx context.Context, st
 	return m
 }
 
-// record plays the script and reads the recording. Nothing of the run may be left.
+// record runs the script, checks that no process is left, and reads the recording.
 func (m *meshRun) record(ctx context.Context) error {
 	m.t.Helper()
 	err := m.play(ctx)
@@ -114,7 +114,7 @@ func (m *meshRun) record(ctx context.Context) error {
 	}
 }
 
-// lives are the events of each replica, in the order of their times.
+// replicaEvents returns each replica's events in order.
 func (m *meshRun) lives() map[string][]string {
 	out := map[string][]string{}
 	for _, f := range m.facts {
@@ -126,8 +126,8 @@ func (m *meshRun) lives() map[string][]string {
 	return out
 }
 
-// peak is the highest sum over the replicas of a series' last values, and the number
-// of replicas that have any.
+// peak returns the highest sum of a series across replicas, and the number of replicas that report
+// it.
 func (m *meshRun) peak(series string) (peak float64, replicas int) {
 	last, names := map[string]float64{}, map[string]bool{}
 	for _, f := range m.facts {
@@ -163,7 +163,7 @@ const (
 	moreProxies    = 10
 )
 
-// loseOne takes a replica away from proxies, and lets more of them come.
+// loseOne returns a script that evicts one replica and then adds proxies.
 func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage) error {
 	return func(ctx context.Context, st *driver.Stage) error {
 		mesh := st.ControlPlane
@@ -173,7 +173,7 @@ func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage)
 		if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
 			return err
 		}
-		if err := st.Pass(ctx, 2*time.Second); err != nil { // some scrapes
+		if err := st.Pass(ctx, 2*time.Second); err != nil { // allow some scrapes
 			return err
 		}
 		first := mesh.Replicas()[0]
@@ -186,7 +186,7 @@ func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage)
 		if err := mesh.Grow(ctx, moreProxies, time.Second); err != nil {
 			return err
 		}
-		if err := st.Pass(ctx, 3*time.Second); err != nil { // for the last ones, and for scrapes
+		if err := st.Pass(ctx, 3*time.Second); err != nil { // let the last proxies connect and be scraped
 			return err
 		}
 		if slices.Contains(mesh.Replicas(), first) || len(mesh.Replicas()) != istiodReplicas {
@@ -196,8 +196,8 @@ func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Stage)
 	}
 }
 
-// wantConnections wants every proxy connected in the end, each to a replica that
-// was there, and those of the lost one (empty: of any) again somewhere else.
+// wantConnections checks that every proxy ends up connected to a known replica, and that proxies of
+// the lost replica reconnected elsewhere. An empty lost means any replica.
 func (m *meshRun) wantConnections(lives map[string][]string, lost string) {
 	connected, again := map[string]string{}, 0
 	for _, f := range m.facts {
@@ -251,7 +251,7 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 	} {
 		t.Run(by, func(t *testing.T) {
 			if by == "SIGSTOP" {
-				tier.Wide.Need(t) // the same but for how connections end
+				tier.Wide.Need(t) // differs only in how connections end
 			}
 			m := newMeshRun(t, cluster.Embedded, loseOne(component.Eviction{By: by, ReplacedAfter: time.Second}))
 			if err := m.record(t.Context()); err != nil {
@@ -265,15 +265,14 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 				t.Errorf("istiod-3: %v of %v, want %v", lives["istiod-3"], lives, want)
 			}
 			m.wantSamples()
-			if by == "SIGKILL" { // stopped ones keep their connections until keepalives miss them
+			if by == "SIGKILL" { // a stopped process keeps its connections until keepalives fail
 				m.wantConnections(lives, "istiod-0")
 			}
 		})
 	}
 }
 
-// measureTwo has the memory of an istiod measured, and that of another, which takes over
-// all of its proxies.
+// measureTwo measures the memory of one istiod, and of a second that takes over all its proxies.
 func measureTwo(ctx context.Context, st *driver.Stage) error {
 	mesh := st.ControlPlane
 	settle := func() error { return mesh.AwaitQuiet(ctx, 2*time.Second, time.Hour) }
@@ -338,7 +337,7 @@ func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
 	}
 }
 
-// What a script leaves when it is interrupted must not be left.
+// An interrupted script must not leave processes behind.
 func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 	needsIstiod(t)
 	why := errors.New("ctrl-c")
@@ -384,8 +383,8 @@ func TestAFleetThatEndsByItselfMakesTheRunInvalid(t *testing.T) {
 	}
 }
 
-// losePods evicts one and then all replicas, which the budget does not allow, rolls
-// them, and lets more proxies come.
+// losePods evicts one replica, tries to evict all (the PDB refuses one), restarts them and adds
+// proxies.
 func losePods(ctx context.Context, st *driver.Stage) error {
 	mesh, spec := st.ControlPlane, component.Istiod{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
 	if err := mesh.Deploy(ctx, spec); err != nil {
@@ -394,7 +393,7 @@ func losePods(ctx context.Context, st *driver.Stage) error {
 	if err := mesh.Connect(ctx, driver.Fleet{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
 		return err
 	}
-	if err := st.Pass(ctx, 3*time.Second); err != nil { // some scrapes
+	if err := st.Pass(ctx, 3*time.Second); err != nil { // allow some scrapes
 		return err
 	}
 	byAPI := component.Eviction{By: "eviction"}
@@ -423,7 +422,7 @@ func losePods(ctx context.Context, st *driver.Stage) error {
 	if err := mesh.Grow(ctx, moreProxies, time.Second); err != nil {
 		return err
 	}
-	if err := st.Pass(ctx, 5*time.Second); err != nil { // for the last ones, and for scrapes
+	if err := st.Pass(ctx, 5*time.Second); err != nil { // let the last proxies connect and be scraped
 		return err
 	}
 	return mesh.Disconnect(ctx)

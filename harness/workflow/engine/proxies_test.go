@@ -26,7 +26,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// fakeHost is a cluster beside which there is nothing else.
+// fakeHost provides only a process supervisor and a log directory.
 type fakeHost struct {
 	sup *process.Supervisor
 	dir string
@@ -36,13 +36,13 @@ func (h fakeHost) Supervisor() *process.Supervisor { return h.sup }
 func (h fakeHost) LogDir() string                  { return h.dir }
 func (fakeHost) ReservePorts(int) ([]int, error)   { return nil, errors.New("none") }
 
-// fleetRig is a fleet whose program is this test's, and two istiods that are played.
+// proxyRig runs the test binary as the proxy process against two fake istiods.
 type fleetRig struct {
 	*proxies
 	t     *testing.T
 	fleet *fleetProcess
 	a, b  *xdstest.Istiod
-	at    []istio.Endpoint // of a and b
+	at    []istio.Endpoint // endpoints of a and b
 
 	mu     sync.Mutex
 	failed error
@@ -96,7 +96,7 @@ func (g *fleetRig) failure() error {
 	return g.failed
 }
 
-// awaits polls what nothing announces.
+// awaits polls until the condition is true.
 func (g *fleetRig) awaits(what string, is func() bool) {
 	g.t.Helper()
 	await.Until(g.t, what, is)
@@ -181,7 +181,7 @@ func TestAFleetThatDiesIsAFault(t *testing.T) {
 			t.Errorf("failure %v, want %q", err, want)
 		}
 	}
-	g.fleet.setReady(nil) // nobody reads it, and that is no other failure
+	g.fleet.setReady(nil) // a command to the dead process must not fail again
 	g.abandon(t.Context())
 }
 
@@ -189,14 +189,14 @@ func TestAFleetThatCannotBeIsConnectsError(t *testing.T) {
 	t.Parallel()
 	g := newFleetRig(t)
 	g.fleet.setReady(g.at)
-	err := g.Connect(t.Context(), driver.Fleet{Proxies: 3}) // neither together nor an age
+	err := g.Connect(t.Context(), driver.Fleet{Proxies: 3}) // invalid: needs Together or ConnectionAge
 	if err == nil || !strings.Contains(err.Error(), "ended too early") || !strings.Contains(err.Error(), "-age is 0s") {
 		t.Errorf("error %v", err)
 	}
 	g.abandon(t.Context())
 }
 
-// A fleet that the script left goes with its run.
+// Proxies that the script leaves running are killed when the run ends.
 func TestAFleetThatIsAbandonedEnds(t *testing.T) {
 	t.Parallel()
 	g := newFleetRig(t)

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// looks plays samplers of replicas on a clock that a test moves.
+// fakeSamplers feeds scripted samples to a pushMonitor with a fake clock.
 type looks struct {
 	*pulse
 	t     *testing.T
@@ -34,7 +34,7 @@ func (l *looks) begins(ctx context.Context, replica string) {
 	l.next[replica] = l.watch(ctx, replica, recorder.Sampler{Sample: func(context.Context) ([]recording.Sample, error) { return l.out, l.err }})
 }
 
-// at looks at a replica.
+// at samples a replica at the given second, with the given error and series.
 func (l *looks) at(second int, replica string, err error, series ...string) {
 	l.clock.SetTime(l.begin.Add(time.Duration(second) * time.Second))
 	l.out, l.err = nil, err
@@ -87,7 +87,7 @@ func TestQuietIsOfAllReplicas(t *testing.T) {
 	l.want("and does not come back", true, 0, 5)
 }
 
-// awaitForgotten waits for what a context's end does.
+// awaitForgotten waits until the monitor has dropped a replica whose context ended.
 func (l *looks) awaitForgotten(replica string) {
 	for {
 		l.mu.Lock()

@@ -27,12 +27,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// slots bounds how many clusters are up at a time, whatever -parallel says: a
-// machine that is busy with eight control planes shows nothing but that.
+// slots limits the number of concurrent clusters regardless of -parallel, because an overloaded
+// machine gives meaningless results.
 var slots = make(chan struct{}, 2)
 
-// rig is an engine on the real programs, with a place of its own for clusters
-// and results.
+// rig is an engine with real binaries and temporary directories for clusters and results.
 type rig struct {
 	*engine.Engine
 	t        *testing.T
@@ -42,7 +41,8 @@ type rig struct {
 	said     progress
 }
 
-// newRig skips where clusters are not wanted: the programs take minutes to build.
+// newRig skips the test unless cluster tests are enabled, because the binaries take minutes to
+// build.
 func newRig(t *testing.T, set ...string) *rig {
 	t.Helper()
 	return newRigOf(t, "rollback-window", append([]string{"replicas=2", "minPodsPerReplicaSet=1", "ramp=200ms", "quiet=1s"}, set...)...)
@@ -82,7 +82,7 @@ func cellOf(t *testing.T, drill string, set ...string) plan.Cell {
 	return p.Cells[0]
 }
 
-// run runs the cell once. Whatever became of it, nothing may be left.
+// run runs the cell once and checks that nothing is left behind.
 func (r *rig) run(ctx context.Context) (*engine.Outcome, error) {
 	r.t.Helper()
 	out, err := r.Run(ctx, r.cell, r.parts, 1)
@@ -96,7 +96,7 @@ func (r *rig) run(ctx context.Context) (*engine.Outcome, error) {
 	return out, err
 }
 
-// judged runs the cell once and wants a verdict.
+// judged runs the cell once and fails the test if there is no verdict.
 func (r *rig) judged() *engine.Outcome {
 	r.t.Helper()
 	out, err := r.run(r.t.Context())
@@ -119,7 +119,7 @@ func (r *rig) nothingLeft() {
 	}
 }
 
-// progress remembers what was said, and calls back.
+// progress collects progress messages and passes them to an optional callback.
 type progress struct {
 	mu    sync.Mutex
 	lines []string
@@ -136,7 +136,7 @@ func (p *progress) add(line engine.Progress) {
 	}
 }
 
-// kill kills a process of the run's host, as somebody else would.
+// kill returns a disturbance that sends SIGKILL to one of the cluster's processes.
 func kill(name string) func(context.Context, cluster.Cluster) error {
 	return func(_ context.Context, c cluster.Cluster) error { return sendTo(c, name, syscall.SIGKILL) }
 }
@@ -150,7 +150,7 @@ func sendTo(c cluster.Cluster, name string, sig syscall.Signal) error {
 	return errors.New("no process " + name)
 }
 
-// facts reads a whole recording.
+// readRecording reads a whole recording.
 func facts(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Fact, recording.Trailer) {
 	t.Helper()
 	f, err := os.Open(dir.File(engine.RecordingFile))
@@ -176,7 +176,7 @@ func facts(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Fact,
 	}
 }
 
-// rewritten makes a run directory with a recording of other facts.
+// rewritten creates a run directory with a recording of the given records.
 func rewritten(t *testing.T, h recording.Header, facts []recording.Fact, end int64) engine.RunDir {
 	t.Helper()
 	dir := engine.RunDir(t.TempDir())

@@ -26,7 +26,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// One good run, and everything that can be asked of its recording.
+// The subtests all examine the recording of one successful run.
 func TestRunThatGoesAsPredicted(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms", "quiet=2s")
@@ -160,7 +160,7 @@ func wantHeader(t *testing.T, h recording.Header) {
 	}
 }
 
-// doctored judges recordings that lack or have what the good one has or lacks.
+// checkTampered judges copies of a passing recording with records added or removed.
 func doctored(t *testing.T, out *engine.Outcome, h recording.Header, all []recording.Fact, end int64) {
 	ramp := windowOf(t, out.Run.Set, rollouts.LegRamp)
 	gap := func(resource string, lossless bool) recording.Fact {
@@ -207,7 +207,7 @@ func windowOf(t *testing.T, set *series.Set, step string) series.Interval {
 	return in
 }
 
-// withFact puts a fact in its place in the order of receipt.
+// withRecord inserts a record in timestamp order.
 func withFact(all []recording.Fact, f recording.Fact) []recording.Fact {
 	i := 0
 	for i < len(all) && all[i].T <= f.T {
@@ -226,7 +226,7 @@ func keep(all []recording.Fact, wanted func(recording.Fact) bool) []recording.Fa
 	return out
 }
 
-// refused: what was cut or changed is not judged.
+// checkCorruptRejected checks that truncated or edited recordings are not judged.
 func refused(t *testing.T, out *engine.Outcome) {
 	whole, err := os.ReadFile(out.Dir.File(engine.RecordingFile))
 	if err != nil {
@@ -280,9 +280,9 @@ func replaced(t *testing.T, compressed []byte, from, to string) []byte {
 	return encoder.EncodeAll(edited, nil)
 }
 
-// The ends of the range of replicas.
+// The smallest replica counts are edge cases.
 func TestRunsOfFewReplicas(t *testing.T) {
-	tier.Wide.Need(t) // the commands' tests run with none and with one too
+	tier.Wide.Need(t) // the CLI tests also cover zero and one replica
 	t.Parallel()
 	for name, set := range map[string][]string{
 		"no replica at all":                 {"replicas=0", "minPodsPerReplicaSet=0"},
@@ -299,7 +299,7 @@ func TestRunsOfFewReplicas(t *testing.T) {
 	}
 }
 
-// A part that dies makes the run invalid, whatever the claims would say.
+// A component crash makes the run invalid, regardless of the claims.
 func TestRunWhosePartDies(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -333,8 +333,8 @@ func TestRunWhosePartDies(t *testing.T) {
 	}
 }
 
-// While the API server is away nobody can see what happens: the run goes on,
-// and what it cannot tell it does not claim.
+// Nothing is observed while the API server is down. The run continues, and claims about the gap are
+// inconclusive.
 func TestRunWithAPIServerRestart(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -366,7 +366,7 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 	}
 }
 
-// A disturbance that never happened is not a run with it.
+// A run is invalid if its disturbance was never triggered.
 func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -378,7 +378,7 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 	}
 }
 
-// An abort leaves a recording that says so, and no verdict.
+// An aborted run has no verdict, and its recording contains the cause.
 func TestRunThatIsAborted(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()

@@ -17,14 +17,14 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// The controller manager is killed while pods change places one by one, and
-// started again: the update goes on, and nothing that was predicted is lost.
+// The controller manager restarts during a rolling update. The update continues and all predictions
+// hold.
 func TestRunWithControllerManagerRestart(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=10", "readiness=one-by-one", "startup=300ms", "quiet=1s")
 	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle, Do: func(ctx context.Context, c cluster.Cluster) error {
-		time.Sleep(time.Second) // into the update: the fault is to hit it half-way
+		time.Sleep(time.Second) // restart halfway through the update
 		return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.ControllerManager)
 	}}
 	r.Disturb = []engine.Disturbance{restart}
@@ -38,9 +38,9 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 	}
 }
 
-// A template is changed while no controller runs. The old status says that all
-// pods are there, updated and available; nobody may take that for the end
-// (Shopify/krane#325, argo-rollouts#1526).
+// The template changes while the controller manager is stopped. The stale status shows all pods as
+// updated and available, which must not be mistaken for completion (Shopify/krane#325,
+// argo-rollouts#1526).
 func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
@@ -50,7 +50,7 @@ func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 		if err := restarter.StopComponent(ctx, cluster.ControllerManager); err != nil {
 			return err
 		}
-		time.Sleep(2 * time.Second) // how long it is away is the fault
+		time.Sleep(2 * time.Second) // the length of the outage
 		return restarter.StartComponent(ctx, cluster.ControllerManager)
 	}}
 	r.Disturb = []engine.Disturbance{away}
@@ -64,13 +64,13 @@ func TestRunWhoseControllerManagerIsAway(t *testing.T) {
 	}
 }
 
-// Runs on one cluster do not see each other. When a part of the cluster dies,
-// the runs that are on it are invalid, and the next one gets a new cluster.
+// Runs on a shared cluster are isolated. If a cluster component crashes, the current runs are
+// invalid and the next run gets a new cluster.
 func TestRunsShareACluster(t *testing.T) {
 	tier.Long.Need(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=2s")
-	var last cluster.Cluster // one comes up at a time
+	var last cluster.Cluster // only one cluster starts at a time
 	provider := r.Provider
 	r.Provider = func(cell plan.Cell, parts engine.Parts) (cluster.Provider, error) {
 		p, err := provider(cell, parts)
@@ -122,7 +122,7 @@ func TestRunsShareACluster(t *testing.T) {
 	r.nothingLeft()
 }
 
-// watched tells of every cluster that comes up.
+// notifyingProvider calls onUp for every cluster that it starts.
 type watched struct {
 	cluster.Provider
 	told func(cluster.Cluster)
@@ -136,7 +136,7 @@ func (w watched) Up(ctx context.Context, o cluster.Options) (cluster.Cluster, er
 	return c, err
 }
 
-// count is how many lines contain the text.
+// count returns the number of lines that contain text.
 func (p *progress) count(text string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

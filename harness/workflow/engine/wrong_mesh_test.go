@@ -18,12 +18,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
-// stickyFleet is the name under which this test's program is a fleet whose proxies
-// all know the same one of the replicas that are Ready.
+// stickyFleet is the program name under which the test binary simulates proxies that all use one
+// replica.
 const stickyFleet = "sticky-fleet"
 
-// sticky passes the orders of a fleet on, of the replicas that are Ready only the
-// oldest one.
+// sticky forwards commands, but reduces each list of Ready replicas to the oldest one.
 func sticky(orders io.Reader) io.Reader {
 	out, in := io.Pipe()
 	go func() {
@@ -44,7 +43,7 @@ func sticky(orders io.Reader) io.Reader {
 	return out
 }
 
-// replace puts another program in the place of one of a component.
+// replace substitutes the binary at path for one of a component's programs.
 func replace(parts engine.Parts, component, program, path string) {
 	artifact := parts[component]
 	artifact.Binaries = slices.Clone(artifact.Binaries)
@@ -56,7 +55,7 @@ func replace(parts engine.Parts, component, program, path string) {
 	parts[component] = artifact
 }
 
-// ageless is an istiod that is not given the age of connections.
+// dropConnectionAge wraps istiod in a script that removes its maximum connection age.
 func ageless(t *testing.T, parts engine.Parts) {
 	t.Helper()
 	program, err := parts.Path(scenario.Istiod, "pilot-discovery")
@@ -80,7 +79,7 @@ exec %q "$@"
 	replace(parts, scenario.Istiod, "pilot-discovery", script)
 }
 
-// pinned is a fleet whose proxies choose one and the same replica.
+// pinProxies makes all proxies choose the same replica.
 func pinned(t *testing.T, parts engine.Parts) {
 	t.Helper()
 	self, err := os.Executable()
@@ -94,23 +93,23 @@ func pinned(t *testing.T, parts engine.Parts) {
 	replace(parts, "traffic", "reckon-traffic", link)
 }
 
-// TestAWrongMeshBreaksTheClaimsAboutIt plays half of istiod's replicas away where one
-// thing is really wrong. What is said of the rest must hold all the same. One cluster
-// at a time: proxies that are starved show nothing.
+// Half of the istiod replicas are evicted from a mesh with one real defect. Only the related claims
+// may break. The cases run sequentially, because CPU-starved proxies give no result.
 func TestAWrongMeshBreaksTheClaimsAboutIt(t *testing.T) {
 	tier.Wide.Need(t)
-	// Some runs of the model are not even again by so early an end, and the last of so
-	// few orphans is one proxy. Outages are a few tenths of a second: other work shows in them.
+	// These claims may go either way. The model does not always rebalance this early, the last
+	// outage depends on a single proxy, and outages of a few tenths of a second are sensitive to
+	// machine load.
 	either := []string{"even-again", "outage", "last-outage"}
 	for name, c := range map[string]struct {
 		wrong        func(t *testing.T, parts engine.Parts)
 		watch        string
 		broken, held []string
 	}{
-		// No connection ends by its age, so that none moves to a new replica either.
+		// No connection expires, so none moves to a new replica.
 		"istiod was not given an age": {ageless, "15s", []string{"lives", "spread", "reconnects"}, []string{"steady-spread", "steady-rate", "all-back"}},
-		// Connections end as they should, and all begin at one replica.
-		// All of them are orphans when it goes, twice as many as the model has.
+		// Connections expire normally but all go to one replica. Evicting it disconnects twice as
+		// many proxies as the model predicts.
 		"proxies stick to one replica": {pinned, "12s", []string{"steady-spread", "spread", "reconnects"}, []string{"lives", "steady-rate", "all-back"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	scenario "reckon.dev/reckon/scenarios/imported"
 )
 
-// connections is the value of pod 0, 1 or 2 in a minute.
+// connectionCounts returns the connections of pod 0, 1 or 2 at the given minute.
 func connectionCounts(pod, minute int) int { return 1000 + (pod*pod+3)*minute%23 }
 
 func sumAt(minute int) int {

@@ -60,7 +60,7 @@ func imported(t *testing.T, known importer.Known, texts ...string) judge.Verdict
 	return out.Run.Verdict
 }
 
-// answers are those of claims and guards by their ids.
+// statuses returns the status of each claim and guard by ID.
 func answers(v judge.Verdict) map[string]judge.Status {
 	out := map[string]judge.Status{}
 	for _, c := range v.Claims {
@@ -79,7 +79,7 @@ func weights(v judge.Verdict) string {
 	return ""
 }
 
-// eachRun gives the recordings that fit patterns, as they are judged.
+// eachRun runs a subtest for a sample of the baselines that match the patterns.
 func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.Run), patterns ...string) {
 	for _, pattern := range patterns {
 		dirs := must(filepath.Glob(baselines + pattern))
@@ -95,7 +95,7 @@ func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.Run), pa
 	}
 }
 
-// exported are the gauges of a run, read every 15 s, as Grafana and as Prometheus give them.
+// exported returns a run's gauges at 15 s intervals, as Grafana CSV and as Prometheus JSON.
 func exported(r report.Run, phase time.Duration) (csv, matrix string) {
 	in, _ := r.Set.Resolve(series.Window{From: connections.StepSteady, To: connections.StepWatch})
 	csv = `"Time"`
@@ -122,7 +122,7 @@ func exported(r report.Run, phase time.Duration) (csv, matrix string) {
 
 func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
 	t.Parallel()
-	step := 9 * time.Second // each phase plays the model 2,000 times
+	step := 9 * time.Second // each phase runs the model 2,000 times
 	if tier.Wide.Wanted() {
 		step = 3 * time.Second
 	}
@@ -148,7 +148,7 @@ func TestGaugesGiveTheRecordingsOwnAnswersOrNone(t *testing.T) {
 	}, "istiod-incident/*", "istiod/*eviction*", "istiod/*scale-out*")
 }
 
-// still is a fleet whose gauges do not move for an hour.
+// constantGauges returns an hour of CSV in which every row is the same.
 func still(row string) string {
 	text := "Time,a,b,c\n"
 	for minute := range 60 {
@@ -183,7 +183,7 @@ func TestWhatGaugesAnswer(t *testing.T) {
 	}
 }
 
-// logOf is the controller's log in a recording, and what its owner would know.
+// logOf returns a recording's controller log and the options that a user would supply.
 func logOf(t *testing.T, dir string) ([]string, importer.Known) {
 	tape := enginetest.Load(t, dir)
 	var lines []string
@@ -224,7 +224,7 @@ func TestLogsAsPeopleHaveThem(t *testing.T) {
 	lines, known := logOf(t, rollback)
 	text := func(line string) (out string) {
 		var fields map[string]any
-		_ = json.Unmarshal([]byte(line), &fields) // lines of libraries are no JSON
+		_ = json.Unmarshal([]byte(line), &fields) // libraries log plain text
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
 			out += fmt.Sprintf("%s=%q ", name, fmt.Sprint(fields[name]))
 		}
@@ -261,7 +261,7 @@ func TestLogsAsPeopleHaveThem(t *testing.T) {
 	}
 }
 
-// watched is what kubectl prints of some kinds, a file each.
+// watched returns the output of `kubectl get -w` for each kind.
 func watched(tape *enginetest.Tape, events bool, kinds ...string) []string {
 	out := make([]string, len(kinds))
 	for i, kind := range kinds {
@@ -335,7 +335,7 @@ func TestWhatCannotBeReadSaysWhy(t *testing.T) {
 	}
 }
 
-// FuzzRecord: whatever is taken can be judged.
+// FuzzImport checks that every accepted input can be judged.
 func FuzzRecord(f *testing.F) {
 	for _, texts := range refused {
 		f.Add(texts[0])

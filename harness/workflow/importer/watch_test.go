@@ -24,7 +24,7 @@ const routedToNoPod = "../../../scenarios/argorollouts/runner/testdata/real-v1.9
 func TestPodsAreUsedIfComplete(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		// drop selects the nth of all states of pods for removal.
+		// drop reports whether to remove the nth of all pod records.
 		drop func(n, all int, o *recording.Object) bool
 		want judge.Status
 		note string

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// logOf is that of a pod with two runs.
+// logOf returns the log lines of a pod with two runs.
 func logOf(t testing.TB) []string {
 	var text strings.Builder
 	w := &Writer{Log: &text}

@@ -11,12 +11,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// podSeconds is what a Job takes beside its runs where nodes have the image: from its creation
-// to the pods' start, and its removal.
+// podSeconds is a Job's startup and deletion time if the nodes already have the image.
 const podSeconds = 10
 
-// BenchmarkWorkers deals the catalogue of Argo Rollouts, and lets each cell take as long as
-// its recording did, with the start of its cluster.
+// BenchmarkWorkers shards the Argo Rollouts catalogue and computes its wall time from the recorded
+// duration of each cell, including cluster startup.
 func BenchmarkWorkers(b *testing.B) {
 	cells, took := recordedCells(b, "rollouts-catalogue-a", "rollouts-catalogue-b")
 	for _, workers := range []int{1, 4, 40, 100, 200, 400} {
@@ -42,7 +41,8 @@ func BenchmarkWorkers(b *testing.B) {
 	}
 }
 
-// recordedCells are those of drills that have a recording, with its seconds by their names.
+// recordedCells returns the drills' cells that have a recording, and their durations in seconds by
+// cell name.
 func recordedCells(b *testing.B, names ...string) (cells []plan.Cell, took map[string]float64) {
 	must := func(err error) {
 		if err != nil {

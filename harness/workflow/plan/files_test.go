@@ -12,7 +12,8 @@ import (
 const aRollout = `{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: NAME}, spec: {selector: {matchLabels: {a: b}},
   strategy: {canary: {}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: i}]}}}}`
 
-// TestAPathInADrillCountsFromItsFile: one on the command line from the working directory.
+// A path in a drill is relative to the drill file. A path in a flag is relative to the working
+// directory.
 func TestAPathInADrillCountsFromItsFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"m", "sub/m"} {

@@ -38,7 +38,7 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 	}
 }
 
-// head begins a drill with one scenario; what follows is its body.
+// head is the start of a drill with one scenario. Tests append the scenario's fields.
 const head = "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n  - name: rollback-window\n"
 
 func load(t *testing.T, text string) *drills.Drill {
@@ -368,8 +368,7 @@ func TestWhoSharesACluster(t *testing.T) {
 	}
 }
 
-// TestAClusterOfItsOwnTakesItsTime: a run that shares a cluster does not wait for
-// one to come up.
+// A run on a shared cluster does not include the time to start one.
 func TestAClusterOfItsOwnTakesItsTime(t *testing.T) {
 	t.Parallel()
 	p := planOf(t, strings.Replace(head, "rollback-window", "rolling-update", 1)+"    params: {startup: 1s}\n    matrix: {replicas: [199, 200]}\n", plan.Overrides{})
@@ -476,8 +475,7 @@ func TestExpectedTimeAddsUp(t *testing.T) {
 	}
 }
 
-// TestExpectedTimeWithRunsSideBySide: the runs share the time, but none is done
-// before the longest.
+// Concurrent runs divide the total time, but the plan takes at least as long as its longest run.
 func TestExpectedTimeWithRunsSideBySide(t *testing.T) {
 	t.Parallel()
 	cells := func(seconds ...float64) []plan.Cell {
@@ -551,7 +549,7 @@ func TestCellsOfOneClusterComeTogether(t *testing.T) {
 	}
 }
 
-// on begins a drill on a cluster with one scenario.
+// drillOn returns a drill with the given cluster and one scenario.
 func on(cluster, scenario string) string {
 	return "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  cluster: " + cluster + "\n  scenarios:\n  - " + scenario + "\n"
 }
@@ -562,7 +560,7 @@ func TestWhatAProviderCannotDoIsRefusedWhenPlanning(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		o    plan.Overrides
-		want string // "": it is planned
+		want string // empty if planning succeeds
 	}{
 		"an option for an image":                    {on("{provider: kind}", restart), plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
 		"an image for simulated nodes":              {on("{provider: embedded, nodeImage: build}", restart), plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},

@@ -25,7 +25,7 @@ func TestShardsAreCountedFromOne(t *testing.T) {
 	}
 }
 
-// drawCells are cells of some Kubernetes versions, a part of which share clusters.
+// drawCells generates cells with two Kubernetes versions, some of which share clusters.
 func drawCells(t *rapid.T) []plan.Cell {
 	cells := make([]plan.Cell, rapid.IntRange(1, 40).Draw(t, "cells"))
 	for i := range cells {
@@ -62,7 +62,7 @@ func TestEachCellIsDealtOnce(t *testing.T) {
 		if len(slices.Compact(names)) != len(cells) {
 			t.Fatalf("%d cells were dealt as %q", len(cells), names)
 		}
-		// No order of whole cells can promise less than one cell above the mean.
+		// Cells are indivisible, so a shard may exceed the mean by up to one cell.
 		if mean := total / time.Duration(n); longest > mean+cell {
 			t.Fatalf("the longest shard takes %s, with a mean of %s and a longest cell of %s", longest, mean, cell)
 		}

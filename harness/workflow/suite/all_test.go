@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// One plan after the other in one process, which Ginkgo has no way for.
+// Unlike Ginkgo, RunAll can run several plans in one process.
 func TestAllRunsPlansOneAfterTheOther(t *testing.T) {
 	t.Parallel()
 	broken := errors.New("broken")

@@ -29,8 +29,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// envRoot makes the test binary play a command with two cells, below the
-// directory that it names: Ginkgo allows one suite in the life of a process.
+// envRoot makes the test binary run a two-cell suite in the given directory. A subprocess is needed
+// because Ginkgo allows only one suite per process.
 const envRoot = "RECKON_TEST_SUITE_ROOT"
 
 func TestMain(m *testing.M) {
@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// cell is a line of what the played command prints.
+// cell is one line of the subprocess's output.
 type cell struct {
 	Name    string
 	Aborted bool
@@ -49,8 +49,7 @@ type cell struct {
 	Err     string
 }
 
-// A cell that takes longer than its limit ends with its tear-down, and takes no
-// other cell along.
+// A cell that exceeds its timeout is torn down without affecting other cells.
 func TestLimitEndsACell(t *testing.T) {
 	tier.Long.Need(t)
 	tier.Binaries(t)

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// tape has three intervals of a client and one of another, during a step and after it.
+// newRecording returns three intervals of one client and one of another, during and after a step.
 func tape(t *testing.T) *Tape {
 	tp := &Tape{t: t, end: 400}
 	step := func(at int64, phase string) {
@@ -29,7 +29,7 @@ func tape(t *testing.T) *Tape {
 	return tp
 }
 
-// tally is what the facts say now, all of it sound.
+// tally sums the given traffic records and checks that each is consistent.
 func tally(t *testing.T, tp *Tape, facts []int) *series.Tally {
 	t.Helper()
 	sum := series.NewTally()

@@ -27,7 +27,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// apiServer has one Rollout with two ReplicaSets, and takes every patch.
+// apiServer is a fake API server with one Rollout and two ReplicaSets. It accepts every patch.
 type apiServer struct {
 	*httptest.Server
 	mu     sync.Mutex
@@ -91,7 +91,7 @@ func (s *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, answer)
 }
 
-// site is the server as a trusted cluster.
+// site trusts the server and returns it as a Site.
 func (s *apiServer) site(t *testing.T) livewatch.Site {
 	t.Helper()
 	config := api.NewConfig()
@@ -117,7 +117,7 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 	return livewatch.Site{Access: access, Namespace: "shop", Clock: clock.RealClock{}}
 }
 
-// TestNoScriptWritesWhatItsPlanDoesNotName also holds for the way back.
+// Random scripts must make only the writes that their plan lists.
 func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
 	t.Parallel()
 	server := newAPIServer(t)
@@ -146,7 +146,7 @@ func TestNoScriptWritesWhatItsPlanDoesNotName(t *testing.T) {
 			script = append(script, m)
 		}
 		if _, err := Tier(script); err != nil {
-			return // is refused before anything is asked
+			return // rejected before any request
 		}
 		planned := writesOf("shop", "checkout", script)
 		target := &target{

@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// stands is a Rollout of 10 replicas that was found with the version a, and has b and other steps
-// now. Step is the index, and weight that of b.
+// rolloutState returns a Rollout with 10 replicas that a drill changed from version a to b and to
+// other steps. index is the current step, and weight is the traffic weight of b.
 func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
 	t.Helper()
 	live := &infer.Live{Namespace: "shop", Name: "checkout"}
@@ -58,8 +58,8 @@ func stands(t *testing.T, stable string, index, weight int) *infer.Standing {
 	return s
 }
 
-// TestTheWayOutIsTheSafest: with the last setWeight out of the steps a roll-back in the window
-// harms nobody, with it the first pod gets all traffic. So the template comes back first.
+// A rollback within the window is safe only while the last setWeight is removed. Otherwise the
+// first pod gets all traffic. So the template must be restored before the steps.
 func TestTheWayOutIsTheSafest(t *testing.T) {
 	t.Parallel()
 	steps := Field{Path: stepsField, Found: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}

@@ -25,7 +25,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// server answers as an API server does that is asked for one namespace.
+// server is a fake API server that returns the kube-system namespace.
 type server struct {
 	*httptest.Server
 	uid  string
@@ -59,7 +59,7 @@ func (s *server) ca() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
 }
 
-// kubeconfig is one as a user has it, with a change.
+// kubeconfig writes a kubeconfig for the server, after applying change if it is not nil.
 func kubeconfig(t *testing.T, s *server, change func(*api.Config)) string {
 	t.Helper()
 	config := api.NewConfig()
@@ -79,12 +79,12 @@ func kubeconfig(t *testing.T, s *server, change func(*api.Config)) string {
 
 var now = time.Date(2027, 1, 20, 12, 0, 0, 0, time.UTC)
 
-// env is a machine that has nothing but what a test gives it.
+// env returns a Getenv function that knows only the given variables.
 func env(pairs map[string]string) func(string) string {
 	return func(name string) string { return pairs[name] }
 }
 
-// trusted makes a place whose file trusts the server for shop, up to the tier status.
+// trusted returns a Config whose trust file grants the tier status for the namespace shop.
 func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Place {
 	t.Helper()
 	p := trust.Place{Kubeconfig: kubeconfig(t, s, nil), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
@@ -115,7 +115,7 @@ func TestWhatIsNotTrustedIsRefused(t *testing.T) {
 		wish  trust.Wish
 		now   time.Time
 		want  string
-		// asked: the server has seen our credentials.
+		// asked is true if the server should receive credentials.
 		asked bool
 	}{
 		"a context that is only current": {wish: wish(func(w *trust.Wish) { w.Context = "" }), want: "--context is missing: name the cluster, such as stage, which is current"},
@@ -173,7 +173,7 @@ func TestWhatIsNotTrustedIsRefused(t *testing.T) {
 	}
 }
 
-// What is trusted can be read, and written as far as a plan says.
+// A trusted cluster allows all reads, but only planned writes.
 func TestWritesBeyondThePlanDoNotLeave(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "stage-uid")

@@ -57,7 +57,7 @@ func TestACatalogueSaysWhatItLacks(t *testing.T) {
 	}
 }
 
-// recorded is a run of the subset cell of v1.8.2 in which all was as predicted, changed.
+// recorded returns a passing run of the subset cell on v1.8.2, after applying change.
 func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Recorded {
 	t.Helper()
 	d, err := drills.LoadShipped("rollback-versions")
@@ -169,8 +169,8 @@ func TestWhatDiffersIsExplainedAndNothingElse(t *testing.T) {
 	}
 }
 
-// TestClaimsOfSomeVersionsTellThemApart: in one version the weights change in a step in
-// which no claim is made of others, and in those in a later one.
+// The weights change at different steps in different versions, so each group of versions has its
+// own claim.
 func TestClaimsOfSomeVersionsTellThemApart(t *testing.T) {
 	t.Parallel()
 	got, err := page(t, `component: argo-rollouts
@@ -193,7 +193,7 @@ situations: []
 	}
 }
 
-// TestRowsLeadToTheReportsThatTheyShow by the names that headings of the track record have.
+// Links use the anchors of the track record's headings.
 func TestRowsLeadToTheReportsThatTheyShow(t *testing.T) {
 	t.Parallel()
 	issues, err := trackrecord.Load("issues.yaml", []byte(`issues:

@@ -49,7 +49,7 @@ func TestAListOfIssuesSaysWhatItLacks(t *testing.T) {
 	}
 }
 
-// recorded is a run of the cell in the list, with a version of the controller.
+// recorded returns a recording of the test issue's cell with the given controller version.
 func recorded(version string, repetition int) trackrecord.Recorded {
 	expected, worst := 20.0, 19.0
 	return trackrecord.Recorded{Dir: fmt.Sprintf("baselines/run-%d", repetition), Verdict: judge.Verdict{
@@ -107,8 +107,7 @@ func TestWhatNoVerdictHasIsAnError(t *testing.T) {
 	}
 }
 
-// TestCommandsRunTheirCells: for every cell of every shipped drill, a shell and the
-// planner make the same cell of the command.
+// For every cell of every built-in drill, planning the printed command gives the same cell.
 func TestCommandsRunTheirCells(t *testing.T) {
 	t.Parallel()
 	for _, name := range drills.Shipped() {
