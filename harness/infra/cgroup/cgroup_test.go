@@ -72,8 +72,8 @@ func TestAGroupTellsWhoMadeIt(t *testing.T) {
 	}
 }
 
-// A child in a group is throttled, its maker is not, and nothing is left of a group
-// whose maker is gone.
+// A child in a group is throttled but its parent is not, and groups of an exited creator are
+// removed.
 func TestALimitIsEnforced(t *testing.T) {
 	if testing.Short() {
 		t.Skip("keeps a CPU busy for a moment; not with -short")
@@ -85,7 +85,7 @@ func TestALimitIsEnforced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runtime.LockOSThread() // not unlocked: whatever group it is in, it ends with the test
+	runtime.LockOSThread() // never unlocked, so the thread exits with the test, whatever its cgroup
 	cmd := exec.Command("sh", "-c", "while :; do :; done")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := g.Start(cmd.SysProcAttr, cmd.Start); err != nil {

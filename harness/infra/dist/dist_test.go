@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// TestTheImageIsFoundByOldAndNewEngines: by way of the index and of docker's manifest.
+// The image must be readable through both the OCI index and Docker's manifest.json.
 func TestTheImageIsFoundByOldAndNewEngines(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "image")
@@ -66,7 +66,7 @@ func must(t *testing.T, ref string) *name.Tag {
 	return &tag
 }
 
-// layerFile is a compressed tar file with one file in it.
+// layerFile writes a compressed tar archive with one file and returns its path.
 func layerFile(t *testing.T, content string) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -92,7 +92,7 @@ func layerFile(t *testing.T, content string) string {
 	return file
 }
 
-// packed is a directory as one tar file.
+// packed returns a directory as a tar stream.
 func packed(t *testing.T, dir string) io.ReadCloser {
 	t.Helper()
 	var b bytes.Buffer
@@ -106,7 +106,7 @@ func packed(t *testing.T, dir string) io.ReadCloser {
 	return io.NopCloser(&b)
 }
 
-// The test's own program is linked from modules too.
+// The test binary serves as a program with module dependencies.
 func TestLicencesNameEachModuleAndPrintEachTextOnce(t *testing.T) {
 	t.Parallel()
 	program, err := os.Executable()
@@ -119,7 +119,7 @@ func TestLicencesNameEachModuleAndPrintEachTextOnce(t *testing.T) {
 	}
 	for text, want := range map[string]int{
 		"github.com/google/go-containerregistry@v": 1,
-		"\nGo\n": -1, // several times: it has a licence, and a grant of patents
+		"\nGo\n": -1, // several times, for Go's licence and its patent grant
 		"Redistribution and use in source and binary forms": -1,
 		"Additional IP Rights Grant (Patents)":              1,
 	} {
@@ -154,7 +154,7 @@ func TestALicenceMayStandInTheReadme(t *testing.T) {
 	}
 }
 
-// As patchelf leaves it: a segment without content or address before all others.
+// patchelf puts an empty segment with address 0 before all others.
 func TestAProgramSaysWhatItIsLinkedFromWhateverTheOrderOfItsSegments(t *testing.T) {
 	t.Parallel()
 	own, err := os.Executable()

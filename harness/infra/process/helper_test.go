@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// The test binary runs itself as the child. What to play is in this variable.
+// envRole makes the test binary act as a child process with the given role.
 const envRole = "RECKON_TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	case "parent":
 		playParent()
 	case "grandchild":
-		// Starts a child in its own group that nobody supervises.
+		// Start an unsupervised grandchild in the same process group.
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = []string{envRole + "=sleep"}
 		if err := cmd.Start(); err != nil {
@@ -50,15 +50,15 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// sleep never returns. An empty select is no way to: without cgo the runtime finds
-// that nothing can wake the program, and ends it.
+// sleep never returns. An empty select would not work: without cgo, the runtime detects a deadlock
+// and exits.
 func sleep() {
 	for {
 		time.Sleep(time.Hour)
 	}
 }
 
-// playParent supervises a child, says its id and waits to be killed.
+// runParentHelper starts a supervised child, prints its identity and waits to be killed.
 func playParent() {
 	sup := NewSupervisor(Options{Mark: Mark{Cluster: "pdeathsig"}})
 	p, err := sup.Start(context.Background(), Spec{

@@ -132,7 +132,7 @@ func TestStopKillsAfterGrace(t *testing.T) {
 	sup := newTestSupervisor(t, Options{Clock: fake})
 	spec := roleSpec(t, "stubborn")
 	ready := make(chan struct{})
-	signal := sync.OnceFunc(func() { close(ready) }) // it may have more than one line to say
+	signal := sync.OnceFunc(func() { close(ready) }) // the child may print several lines
 	spec.OnLine = func(string) { signal() }
 	p := mustStart(t, sup, spec)
 	<-ready
@@ -152,7 +152,7 @@ func TestStopKillsWhenContextEnds(t *testing.T) {
 	sup := newTestSupervisor(t, Options{})
 	spec := roleSpec(t, "stubborn")
 	ready := make(chan struct{})
-	signal := sync.OnceFunc(func() { close(ready) }) // it may have more than one line to say
+	signal := sync.OnceFunc(func() { close(ready) }) // the child may print several lines
 	spec.OnLine = func(string) { signal() }
 	p := mustStart(t, sup, spec)
 	<-ready
@@ -166,7 +166,7 @@ func TestStopKillsWhenContextEnds(t *testing.T) {
 	}
 }
 
-// The rest of a child's group dies with it.
+// The other processes in a child's process group are killed when it exits.
 func TestGroupDiesWithItsLeader(t *testing.T) {
 	sup := newTestSupervisor(t, Options{})
 	spec := roleSpec(t, "grandchild")
@@ -202,8 +202,8 @@ func TestDetachedChildSurvivesAndCanBeFound(t *testing.T) {
 	if !child.Alive() {
 		t.Fatal("the detached child died with its parent")
 	}
-	// Its environment is there a moment after Start has returned: the pipe that tells
-	// of the exec closes first (Linux fs/exec.c, begin_new_exec).
+	// The environment appears in /proc shortly after Start returns, because the pipe that signals
+	// the exec closes first (Linux fs/exec.c, begin_new_exec).
 	await.Until(t, "child found", func() bool {
 		strays, err := Marked(func(m Mark) bool { return m.Cluster == "pdeathsig" })
 		if err != nil {

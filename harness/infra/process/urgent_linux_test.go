@@ -15,7 +15,7 @@ func TestOnlyAnUrgentChildHasASessionOfItsOwn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Either leads its group, by which it is ended.
+		// In both cases the child leads its process group, which is used to kill it.
 		if group, err := unix.Getpgid(pid); err != nil || group != pid || (session == pid) != urgent {
 			t.Errorf("urgent %t: process %d is in group %d of session %d, %v", urgent, pid, group, session, err)
 		}

@@ -76,7 +76,7 @@ func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 	b := newBench(t)
 	marks := filepath.Join(t.TempDir(), "builds")
 	b.fakeGo("echo x >> " + marks)
-	other := *b.builder // as another process would be: nothing in common but the cache
+	other := *b.builder // like another process, it shares only the cache
 	artifacts := make([]Artifact, 2)
 	var wg sync.WaitGroup
 	for i, builder := range []*Builder{b.builder, &other} {
@@ -154,7 +154,7 @@ func TestAKilledGoCommandIsAnErrorAndTheNextBuildSucceeds(t *testing.T) {
 	b.build(Request{Component: "widget"})
 }
 
-// A builder that is killed cannot tidy up. The test binary plays it.
+// A killed builder cannot clean up. The test binary acts as that builder.
 func TestAKilledBuilderLeavesOnlyTempThatTheNextOneRemoves(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -362,14 +362,13 @@ func waitForPid(t *testing.T, path string) int {
 	return pid
 }
 
-// gone waits for a process to end.
+// awaitExit waits for a process to exit.
 func gone(t *testing.T, pid int) {
 	t.Helper()
 	await.Until(t, "the end of the build", func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
 }
 
-// zombie says whether a process is dead and only waits for its parent, which
-// in a container may never come.
+// zombie reports whether a process has exited but is not reaped. In a container it may never be.
 func zombie(pid int) bool {
 	raw, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	return err == nil && strings.Contains(string(raw), ") Z ")

@@ -66,7 +66,7 @@ func TestCatalogueIsConsistent(t *testing.T) {
 			t.Errorf("%s: known versions %v: want them sorted and with the default", c.Name, c.Known)
 		}
 		for _, p := range c.Programs {
-			// With several programs the go command chooses the names.
+			// With several programs, the go command names the binaries.
 			if len(c.Programs) > 1 && path.Base(p.Package) != p.Name {
 				t.Errorf("%s: go build would call %s %s", c.Name, p.Name, path.Base(p.Package))
 			}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// client is a conda-forge that has one version, in the layout of an installed package.
+// client is a fake conda client that can install one version.
 const client = `#!/bin/sh
 for a; do
   [ "$last" = --prefix ] && prefix=$a

@@ -104,7 +104,7 @@ func TestADirectoryThatChangesDuringTheBuildIsRefused(t *testing.T) {
 	b.noLeftovers()
 }
 
-// treeOf digests all names and contents below a directory.
+// treeOf returns a digest of all file names and contents under dir.
 func treeOf(t *testing.T, dir string) string {
 	t.Helper()
 	h := sha256.New()

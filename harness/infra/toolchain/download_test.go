@@ -26,7 +26,7 @@ import (
 
 var widgetImage = Release{Image: "images.example/org/widget:{version}", In: "bin/{program}"}
 
-// downloadOnly makes the widget a release on p that must not be compiled.
+// downloadOnly publishes the widget on p and disables all other sources.
 func (b *bench) downloadOnly(p *publisher, r Release) {
 	b.released(p, r)
 	b.builder.From = []string{FromRelease}
@@ -40,7 +40,7 @@ func serve(t *testing.T, h http.Handler) string {
 	return s.URL
 }
 
-// flaky answers the first n requests whose path contains part with fail, and all others with next.
+// flaky serves the first n requests whose path contains part with fail, and all others with next.
 func flaky(n int32, part string, fail http.HandlerFunc, next http.Handler) http.HandlerFunc {
 	var seen atomic.Int32
 	return func(w http.ResponseWriter, r *http.Request) {

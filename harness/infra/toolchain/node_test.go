@@ -95,7 +95,7 @@ func TestTheNameOfAnImageSaysWhatItIs(t *testing.T) {
 	}
 }
 
-// The files of the node image have to fit the library that makes the clusters.
+// The node image files must match the kind library that creates the clusters.
 func TestKindsFilesAreOfTheVersionOfItsLibrary(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile("../../../go.mod")
@@ -166,7 +166,7 @@ func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 	if after, err := os.Stat(first.Path); err != nil || !after.ModTime().Equal(before.ModTime()) {
 		t.Errorf("made again: %v", err)
 	}
-	other := *b.builder // another cache, another place: the same image
+	other := *b.builder // a different cache directory must produce the same image
 	other.Cache = t.TempDir()
 	same, err := other.Image(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil || same.Digest != first.Digest || same.Ref != first.Ref {

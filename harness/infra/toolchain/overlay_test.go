@@ -48,8 +48,8 @@ func TestOverlay(t *testing.T) {
 	}
 }
 
-// What runs in a pod is the upstream's; the same version can be had either way,
-// from a module and from a directory.
+// Pods run unpatched binaries, so each version must be available with and without edits, from both
+// a module and a directory.
 func TestAnUneditedBuildIsAnotherEntryThanTheEditedOne(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

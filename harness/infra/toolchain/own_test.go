@@ -16,8 +16,7 @@ import (
 // checkout is this module's directory.
 const checkout = "../../.."
 
-// TestThePinOfOurOwnSourcesHasReckonsVersions: what is compiled into an image is
-// what the tests of the same packages ran with.
+// Images must be compiled with the same dependency versions that Reckon's tests use.
 func TestThePinOfOurOwnSourcesHasReckonsVersions(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
@@ -55,8 +54,7 @@ func TestThePinOfOurOwnSourcesHasReckonsVersions(t *testing.T) {
 	}
 }
 
-// TestOurOwnSourcesAreWholeAndAsInTheRepository lists what a program imports
-// where only the carried sources are.
+// TestEmbeddedSourcesAreComplete resolves each program's imports using only the embedded sources.
 func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
 	t.Parallel()
 	for _, c := range Catalogue() {
@@ -76,7 +74,7 @@ func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
 		}
 		sameAsInTheRepository(t, c)
 		cmd := exec.CommandContext(t.Context(), "go", append([]string{"build", "-mod=readonly", "-o", os.DevNull}, c.packages()...)...)
-		// As components are built: so the compile cache has what they import.
+		// Use the same environment as component builds, to reuse the build cache.
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", c.Name, err, out)
@@ -84,8 +82,8 @@ func TestOurOwnSourcesAreWholeAndAsInTheRepository(t *testing.T) {
 	}
 }
 
-// sameAsInTheRepository compares the packages that are carried whole: a file
-// that is not carried would be missed only where something needs it.
+// sameAsInTheRepository checks that embedded packages have all of the repository's files. A missing
+// file would otherwise go unnoticed until something needs it.
 func sameAsInTheRepository(t *testing.T, c Component) {
 	t.Helper()
 	err := fs.WalkDir(c.Sources, ".", func(name string, d fs.DirEntry, err error) error {

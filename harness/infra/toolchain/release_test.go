@@ -29,12 +29,12 @@ import (
 
 const program = "#!/bin/sh\necho official 0.0.0.0:%d\n"
 
-// publisher serves releases as their hosts do.
+// publisher is a fake host for release files and images.
 type publisher struct {
 	files map[string]http.HandlerFunc
-	blobs http.HandlerFunc // in the registry's place, if set
+	blobs http.HandlerFunc // if set, handles blob requests instead of the registry
 	url   string
-	// password is that of the user "me", if one is wanted.
+	// password, if set, is required for the user "me".
 	password string
 }
 
@@ -75,7 +75,7 @@ func text(s string) http.HandlerFunc {
 
 func sha(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }
 
-// released makes the widget one that is published, and lets the release be tried first.
+// released gives the widget a release on p and makes that its first source.
 func (b *bench) released(p *publisher, r Release) {
 	c := widget()
 	c.Release = &r
@@ -108,7 +108,7 @@ func tarOf(t *testing.T, name, content string) string {
 	return out.String()
 }
 
-// push puts an image into the registry whose lower layer has an older program.
+// push publishes an image whose lower layer has an older version of the program.
 func (p *publisher) push(t *testing.T, ref string) {
 	t.Helper()
 	var layers []v1.Layer
@@ -182,7 +182,7 @@ func TestReleasesAreTakenAsTheirMakersPublishThem(t *testing.T) {
 	}
 }
 
-// begun sends the first bytes of an answer of unknown length.
+// startResponse sends the first bytes of a response of unknown length.
 func begun(w http.ResponseWriter) {
 	fmt.Fprint(w, "begun")
 	w.(http.Flusher).Flush()
@@ -193,7 +193,7 @@ func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 	const silence = "sent nothing for"
 	for name, c := range map[string]struct {
 		serve       http.HandlerFunc
-		file, image string // what is said of each
+		file, image string // expected errors for a file and for an image
 	}{
 		"a wrong checksum":         {func(w http.ResponseWriter, _ *http.Request) { begun(w) }, "expected " + sha(program), "error verifying"},
 		"a cut download":           {func(w http.ResponseWriter, _ *http.Request) { begun(w); panic(http.ErrAbortHandler) }, "cut after 5 bytes", "cut after 5 bytes"},
@@ -208,7 +208,7 @@ func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 			p.push(t, "org/widget:v1.0.0")
 			p.files[binaryAt], p.files[binaryAt+".sha256"], p.blobs = c.serve, text(sha(program)), c.serve
 			b.released(p, r)
-			b.builder.Mirrors[1].At = p.url // with its scheme, as people write it too
+			b.builder.Mirrors[1].At = p.url // users may also include the scheme
 			if says == silence {
 				b.builder.Patience = time.Second
 			}
@@ -221,7 +221,7 @@ func TestWhatAReleaseCannotServeComesFromTheNextSource(t *testing.T) {
 	}
 }
 
-// Where the makers publish no digest, the file itself has to tell.
+// Without a published digest, the downloaded file itself must be validated.
 func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -247,7 +247,7 @@ func TestWhatIsNoProgramIsNeitherTakenNorTrusted(t *testing.T) {
 			b, p := newBench(t), newPublisher(t)
 			p.files[binaryAt] = func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", "application/octet-stream")
-				_, _ = w.Write(body) // the test fails by what is missing
+				_, _ = w.Write(body) // a failed write makes the test fail later
 			}
 			b.released(p, Release{File: binary})
 			b.wantNextSource(t, fmt.Sprintf("%s%s: its %d bytes are no whole program", p.url, binaryAt, len(body)))
@@ -269,7 +269,7 @@ func TestTheLoginOfAMirrorIsSentAndNeverTold(t *testing.T) {
 					b.builder.Mirrors[i].At = "http://me:" + password + "@" + p.host()
 				}
 				a := b.build(Request{Component: "widget"})
-				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // none where it was refused
+				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // missing if the login was rejected
 				if told := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want || strings.Contains(told, "secret") {
 					t.Errorf("want from %s, and no password in %s", want, told)
 				}
@@ -289,7 +289,8 @@ func TestAFileThatItsChecksumsLackIsNotTaken(t *testing.T) {
 	b.wantNextSource(t, "has no SHA-256 of widgetd")
 }
 
-// wantNextSource: one line says why the release did not serve, and nothing of it is kept.
+// wantNextSource checks that the build falls back to the next source, reports why in one line, and
+// keeps nothing from the release.
 func (b *bench) wantNextSource(t *testing.T, says string) {
 	t.Helper()
 	a := b.build(Request{Component: "widget"})
@@ -309,7 +310,7 @@ func (b *bench) wantNextSource(t *testing.T, says string) {
 	b.noLeftovers()
 }
 
-// Files of a release were changed after their publication before (etcd 3.4.15).
+// Release files have been changed after publication before (etcd 3.4.15).
 func TestAReleaseThatChangesIsNotTakenAgain(t *testing.T) {
 	t.Parallel()
 	b, p := newBench(t), newPublisher(t)
@@ -364,7 +365,7 @@ func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	if !strings.HasPrefix(a.Origin.Sum, "h1:") {
 		t.Errorf("origin %+v", a.Origin)
 	}
-	// What is cached needs neither Go nor a host.
+	// A cached component needs neither Go nor the network.
 	p.files = map[string]http.HandlerFunc{}
 	b.build(Request{Component: "widget"})
 }

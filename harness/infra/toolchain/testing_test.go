@@ -18,7 +18,7 @@ import (
 
 const widgetModule = "example.test/widget"
 
-// bench is a registry on disk with one small component, and a builder of it.
+// fixture is a module proxy on disk with one small component, and a Builder for it.
 type bench struct {
 	t       *testing.T
 	proxy   string
@@ -26,8 +26,8 @@ type bench struct {
 	events  *recorder
 }
 
-// newBench serves widget v1.0.0 (builds), v1.1.0 (wants a Go of the far
-// future), v1.2.0 (does not compile) and v1.3.0 (lacks its assets).
+// newFixture publishes widget v1.0.0 (builds), v1.1.0 (needs a future Go), v1.2.0 (does not
+// compile) and v1.3.0 (has no assets).
 func newBench(t *testing.T) *bench {
 	t.Helper()
 	root := t.TempDir()
@@ -66,8 +66,7 @@ func widget() Component {
 	}
 }
 
-// widgetFiles are sources that no compile cache has seen: a constant differs
-// in every call.
+// widgetFiles returns sources with a unique constant, so that they are never in Go's build cache.
 func widgetFiles(goLine string) map[string]string {
 	return map[string]string{
 		"go.mod":             "module " + widgetModule + "\n\ngo " + goLine + "\n",
@@ -105,7 +104,7 @@ func (b *bench) publish(version string, files map[string]string) {
 	fmt.Fprintln(list, version)
 }
 
-// build builds and fails the test on an error.
+// build builds a component and fails the test on an error.
 func (b *bench) build(req Request) Artifact {
 	b.t.Helper()
 	a, err := b.builder.Build(b.t.Context(), req)
@@ -115,8 +114,8 @@ func (b *bench) build(req Request) Artifact {
 	return a
 }
 
-// fakeGo puts a shell script in the go command's place. In the script, $GO is
-// the real one; lines before it act on go build only.
+// fakeGo replaces the go command with a script that runs onBuild before `go build`. $GO is the real
+// go command.
 func (b *bench) fakeGo(onBuild string) {
 	b.t.Helper()
 	real, err := exec.LookPath("go")
@@ -171,7 +170,7 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 	}
 }
 
-// recorder is a Progress that remembers.
+// recorder is a Progress that stores all events.
 type recorder struct {
 	mu     sync.Mutex
 	events []Event
@@ -188,7 +187,7 @@ func (r *recorder) Update(e Event) {
 	}
 }
 
-// phases returns the phases without repeats in a row.
+// phases returns the reported phases without consecutive duplicates.
 func (r *recorder) phases() []Phase {
 	r.mu.Lock()
 	defer r.mu.Unlock()

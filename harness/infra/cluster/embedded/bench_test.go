@@ -19,15 +19,15 @@ import (
 
 const pairs = 5
 
-// BenchmarkClusterUp makes and removes clusters in turn with kwokctl, of the
-// same binaries. Ours has TLS in front of etcd too, and is up when its nodes are
-// ready; kwokctl's has no nodes.
+// BenchmarkClusterUp compares creating and removing an embedded cluster with kwokctl, using the
+// same binaries. The embedded cluster also uses TLS for etcd and waits for ready nodes; kwokctl's
+// has no nodes.
 func BenchmarkClusterUp(b *testing.B) {
 	dir := tier.Binaries(b)
 	cfg := embedded.Config{Root: b.TempDir(), Binaries: embedded.BinariesIn(dir)}
 	other := newKwokctl(b, cfg.Binaries)
-	// Not measured: the digests that a caller with a cache of builds has, and
-	// the reading of the binaries from the disk.
+	// Warm up outside the measurement: compute the digests, which the build cache normally
+	// provides, and load the binaries from disk.
 	first, err := embedded.Up(b.Context(), cfg)
 	if err != nil {
 		b.Fatal(err)
@@ -79,7 +79,7 @@ func upAndDown(b *testing.B, cfg embedded.Config, up, down *measure.Numbers) {
 	}
 }
 
-// kwokctl is the program, with everything that it writes below one directory.
+// kwokctl runs the kwokctl binary with all its state in one directory.
 type kwokctl struct {
 	path, dir string
 	binaries  embedded.Binaries
@@ -114,7 +114,7 @@ func (k *kwokctl) create(ctx context.Context, name string) error {
 		"--kube-controller-manager-binary", k.binaries.ControllerManager, "--kube-scheduler-binary", k.binaries.Scheduler,
 		"--kwok-controller-binary", k.binaries.Kwok)
 	if err != nil {
-		// Its processes outlive it, and us.
+		// Clean up, because kwokctl's processes would outlive the benchmark.
 		_ = k.delete(context.WithoutCancel(ctx), name)
 	}
 	return err

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// fakeBinaries are five times the same shell script.
+// fakeBinaries returns Binaries that all point to one shell script.
 func fakeBinaries(t *testing.T, script string) Binaries {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fake")
@@ -65,7 +65,8 @@ func TestComponentThatDiesIsNamedAndNothingIsLeft(t *testing.T) {
 	assertEmpty(t, root)
 }
 
-// A program that crashes says why above its goroutines, and its log outlives the cluster.
+// The error quotes the crash message that precedes the goroutine dump, and the log is kept after
+// the cluster is removed.
 func TestWhatACrashSaidOutlivesTheCluster(t *testing.T) {
 	root, logs := t.TempDir(), filepath.Join(t.TempDir(), "logs")
 	crash := "echo 'runtime: failed to create new OS thread'; i=0; while [ $i -lt 200 ]; do echo \"goroutine $i\"; i=$((i+1)); done; exit 2"
@@ -158,8 +159,8 @@ func TestFullDiskIsSaidInWords(t *testing.T) {
 	}
 }
 
-// Clean must not kill the process that has the id of one of ours by now, nor
-// touch what is not ours.
+// Clean must not kill a process that reused a recorded PID, or remove anything that Reckon did not
+// create.
 func TestCleanChecksIdentity(t *testing.T) {
 	root := t.TempDir()
 	stranger := startOther(t, "ports")

@@ -30,13 +30,13 @@ import (
 
 const envBinaries = "RECKON_TEST_BINARIES"
 
-// testConfig skips without binaries: building them takes minutes.
+// testConfig skips the test if the binaries are missing, because building them takes minutes.
 func testConfig(t *testing.T) Config {
 	t.Helper()
 	return Config{Root: t.TempDir(), Binaries: BinariesIn(tier.Binaries(t))}
 }
 
-// mustUp makes a cluster, shows how long that took, and removes it in the end.
+// mustUp creates a cluster, logs its startup time and removes it when the test ends.
 func mustUp(t *testing.T, cfg Config) *Cluster {
 	t.Helper()
 	begin := time.Now()
@@ -68,7 +68,7 @@ func clientOf(t *testing.T, c *Cluster) *kubernetes.Clientset {
 	return client
 }
 
-// One cluster for everything that leaves it usable.
+// TestCluster shares one cluster among all subtests that leave it usable.
 func TestCluster(t *testing.T) {
 	c := mustUp(t, testConfig(t))
 	t.Run("Facts", func(t *testing.T) { checkFacts(t, c) })
@@ -121,7 +121,7 @@ func checkFiles(t *testing.T, c *Cluster) {
 	}
 }
 
-// checkListeners reads the kernel's tables, as ss does.
+// checkListeners inspects the components' listening sockets in the kernel's tables, as ss does.
 func checkListeners(t *testing.T, c *Cluster) {
 	inodes := map[string]string{}
 	for name, p := range c.Processes() {
@@ -260,7 +260,7 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.ConditionSt
 	return ""
 }
 
-// setGate plays the script. It returns how long kwok took to follow.
+// setGate sets a pod's readiness gate as a scenario would, and returns how long kwok took to react.
 func setGate(t *testing.T, client *kubernetes.Clientset, pod string, status corev1.ConditionStatus) time.Duration {
 	t.Helper()
 	watch, err := client.CoreV1().Pods("default").Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + pod})
@@ -351,7 +351,8 @@ func checkUngated(t *testing.T, c *Cluster) {
 	}
 }
 
-// checkCutOff hangs up at all instants of a deletion, as a controller manager does that is killed.
+// checkCutOff cancels pod deletions at varying times, as happens when the controller manager is
+// killed.
 func checkCutOff(t *testing.T, c *Cluster) {
 	const pods = 100
 	client, d := clientOf(t, c), deployment("cut", pods, false)
@@ -362,7 +363,7 @@ func checkCutOff(t *testing.T, c *Cluster) {
 	for _, pod := range podsOf(t, client, "cut") {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		if err := client.CoreV1().Pods("default").Delete(ctx, pod.Name, metav1.DeleteOptions{}); err != nil {
-			patience += patience / 4 // so it stays about what a deletion takes on this machine
+			patience += patience / 4 // keep the timeout close to the duration of a deletion
 		} else {
 			patience /= 2
 		}
@@ -399,7 +400,7 @@ func checkRestart(t *testing.T, c *Cluster) {
 	if c.Err() != nil {
 		t.Error(c.Err())
 	}
-	// Everything finds the server again: controllers, scheduler, kwok.
+	// The controllers, the scheduler and kwok all reconnect to the API server.
 	mustDeploy(t, client, deployment("after", 3, false))
 	await.Until(t, "pods made", func() bool { return len(podsOf(t, client, "after")) == 3 })
 	lap("controllers are back")
@@ -421,7 +422,7 @@ func checkManagerRestart(t *testing.T, c *Cluster) {
 	select {
 	case <-c.Done():
 		t.Fatalf("the cluster failed of a stop that was asked for: %v", c.Err())
-	case <-time.After(time.Second): // a controller manager that lives needs some milliseconds
+	case <-time.After(time.Second): // a running controller manager reacts within milliseconds
 	}
 	if sets, err := client.AppsV1().ReplicaSets("default").List(t.Context(), metav1.ListOptions{LabelSelector: "app=orphan"}); err != nil || len(sets.Items) != 0 {
 		t.Errorf("somebody reconciles although the controller manager was stopped: %v, %v", sets.Items, err)
@@ -529,7 +530,7 @@ func TestKilledOwnerLeavesNoProcess(t *testing.T) {
 	tier.Long.Need(t)
 	cfg := testConfig(t)
 	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root)
-	o.line(t) // begin
+	o.line(t) // skip the "begin" line
 	if line := o.line(t); !strings.HasPrefix(line, "up ") {
 		t.Fatal(line)
 	}
@@ -553,7 +554,7 @@ func TestDetached(t *testing.T) {
 	cfg := testConfig(t)
 	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
 	t.Cleanup(func() { _ = Down(context.Background(), cfg.Root, "stays") })
-	o.line(t) // begin
+	o.line(t) // skip the "begin" line
 	if line := o.line(t); line != "up stays" {
 		t.Fatal(line)
 	}
@@ -585,8 +586,8 @@ func TestDetached(t *testing.T) {
 	assertEmpty(t, cfg.Root)
 }
 
-// A detached cluster whose maker dies half-way has no parent death signal to
-// end it. That is what the marks in the environment are for.
+// A detached cluster has no parent death signal. If its creator dies during startup, Clean finds
+// its processes by the marks in their environment.
 func TestKilledMakerOfADetachedCluster(t *testing.T) {
 	cfg := testConfig(t)
 	o := startOther(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// The test binary plays other processes. What to play is in this variable.
+// envRole makes the test binary act as a helper process with the given role.
 const envRole = "RECKON_TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -28,8 +28,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// playPorts reserves ports, says which, and holds them until standard input
-// ends.
+// runPortsHelper reserves ports, prints them and holds them until stdin closes.
 func playPorts() {
 	rs, err := reservePorts(len(portNames()))
 	if err != nil {
@@ -43,7 +42,8 @@ func playPorts() {
 	_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
 }
 
-// playUp makes a cluster, says so, and waits to be killed; or, detached, goes.
+// runUpHelper creates a cluster and prints its name. It then waits to be killed, or exits if the
+// cluster is detached.
 func playUp() {
 	detached := os.Getenv("RECKON_TEST_DETACHED") != ""
 	fmt.Println("begin")
@@ -62,7 +62,7 @@ func playUp() {
 	}
 }
 
-// other is another process of the test binary.
+// helperProcess is a second instance of the test binary.
 type other struct {
 	cmd *exec.Cmd
 	out *bufio.Reader
@@ -88,7 +88,7 @@ func startOther(t *testing.T, role string, env ...string) *other {
 	return o
 }
 
-// kill is SIGKILL, what a test is about.
+// kill sends SIGKILL and waits for the process to exit.
 func (o *other) kill() {
 	_ = o.cmd.Process.Kill()
 	_ = o.cmd.Wait()

@@ -85,7 +85,7 @@ func TestClientCertificates(t *testing.T) {
 	}
 }
 
-// An administrator of the API must not be able to talk to the store behind it.
+// An API administrator's certificate must not grant access to etcd.
 func TestAuthoritiesAreApart(t *testing.T) {
 	c, now := testCredentials(t)
 	if verify(parse(t, c.admin), c.etcdCA, "", now, x509.ExtKeyUsageClientAuth) == nil {

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// withoutPauses lets refused pulls be tried again at once.
+// withoutPauses removes the delay between pull attempts.
 func withoutPauses(t *testing.T) {
 	t.Helper()
 	pause := pullPause
@@ -23,8 +23,8 @@ func withoutPauses(t *testing.T) {
 	t.Cleanup(func() { pullPause = pause })
 }
 
-// withPrograms makes the programs the only container engines, each a shell script, and
-// returns what they were asked. Tests that use it cannot run in parallel.
+// withPrograms replaces the container engines in PATH with shell scripts, and returns a function
+// that lists their invocations. Tests that use it cannot run in parallel.
 func withPrograms(t *testing.T, scripts map[string]string) (calls func() string) {
 	t.Helper()
 	bin := t.TempDir()
@@ -35,7 +35,7 @@ func withPrograms(t *testing.T, scripts map[string]string) (calls func() string)
 			t.Fatal(err)
 		}
 	}
-	// Engines of this machine may be in the directories of the shell's own tools.
+	// Link only the needed tools, because their directory may also contain a real engine.
 	for _, tool := range []string{"cat", "sed", "wc"} {
 		if err := os.Symlink("/bin/"+tool, filepath.Join(bin, tool)); err != nil {
 			t.Fatal(err)
@@ -88,7 +88,7 @@ func TestAnEngineWithoutADaemonIsPassedBy(t *testing.T) {
 	}
 }
 
-// finch has the command line of nerdctl, and kind must call it by its own name.
+// finch uses nerdctl's syntax, but kind must invoke it as finch.
 func TestKindDrivesTheEngineThatWasNamed(t *testing.T) {
 	for _, name := range []string{"docker", "nerdctl", "podman", "finch"} {
 		t.Run(name, func(t *testing.T) {

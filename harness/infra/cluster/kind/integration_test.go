@@ -30,7 +30,8 @@ import (
 
 const helloRef = "localhost/reckon/hello:v1"
 
-// realConfig skips where real clusters are not wanted: they take half a minute each.
+// realConfig skips the test unless kind tests are enabled, because each cluster takes half a
+// minute.
 func realConfig(t *testing.T) (Config, engine) {
 	t.Helper()
 	tier.Kind(t)
@@ -54,7 +55,7 @@ func realConfig(t *testing.T) (Config, engine) {
 	}, e
 }
 
-// nothingLeft looks for containers, networks and directories of a root.
+// assertNothingLeft fails the test if any container, network or directory of root remains.
 func nothingLeft(t *testing.T, e engine, root string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
@@ -75,7 +76,7 @@ func nothingLeft(t *testing.T, e engine, root string) {
 	}
 }
 
-// volumes are the names of all volumes of the engine.
+// volumes returns the names of the engine's volumes.
 func volumes(t *testing.T, e engine) string {
 	t.Helper()
 	out, err := e.run(t.Context(), "volume", "ls", "--quiet")
@@ -85,8 +86,8 @@ func volumes(t *testing.T, e engine) string {
 	return out
 }
 
-// Two nodes: the workload is on the worker, DNS on the control plane's node or on
-// either, so that its readiness takes routes between nodes, kube-proxy and DNS.
+// The workload runs on the worker and DNS on either node, so its readiness exercises routing
+// between nodes, kube-proxy and DNS.
 func TestAWorkloadOfAnImageOfOursRunsAndNothingIsLeft(t *testing.T) {
 	cfg, e := realConfig(t)
 	before := volumes(t, e)
@@ -135,7 +136,7 @@ func TestAWorkloadOfAnImageOfOursRunsAndNothingIsLeft(t *testing.T) {
 	}
 }
 
-// helloImage compiles a program and puts it on an empty file system.
+// helloImage compiles testdata/hello into an image without a base.
 func helloImage(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -222,8 +223,7 @@ func podStates(t *testing.T, client clientset.Interface) string {
 	return b.String()
 }
 
-// Each heading of kind's, and of ours after it, is a phase; the fixture's clean-up
-// looks for what is left.
+// Each progress heading starts a phase. The fixture's clean-up checks that nothing remains.
 func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 	for phase, in := range map[string]tier.Tier{
 		"Preparing nodes": tier.Quick, "Writing configuration": tier.Wide, "Starting control-plane": tier.Quick,
@@ -279,7 +279,7 @@ func TestClustersSideBySide(t *testing.T) {
 		if err := c.Down(t.Context()); err != nil {
 			t.Error(err)
 		}
-		// The first to go must leave the other what both share.
+		// Removing the first cluster must keep the network that the second still uses.
 		if other := clusters[1]; i == 0 && other != nil {
 			if _, err := other.client.Discovery().ServerVersion(); err != nil {
 				t.Error(err)
@@ -299,7 +299,7 @@ func TestAClusterThatDoesNotComeUpLeavesItsLogsOnly(t *testing.T) {
 	cfg.Progress = func(s string) {
 		progress(s)
 		if strings.HasPrefix(s, "Starting control-plane") {
-			// Its API server will never answer.
+			// Without a kubelet, the API server never starts.
 			_, err := e.run(t.Context(), "exec", cfg.Name+"-control-plane", "rm", "/usr/bin/kubelet")
 			if err != nil {
 				t.Error(err)

@@ -20,14 +20,14 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// fakeEngine is a docker command that answers from a directory of containers and
-// notes what it is asked.
+// fakeEngine is a fake docker command that serves containers from a directory and logs its
+// invocations.
 type fakeEngine struct {
 	t   *testing.T
 	dir string
 }
 
-// newFakeEngine puts a docker into PATH. Tests that use it cannot run in parallel.
+// newFakeEngine puts a fake docker into PATH. Tests that use it cannot run in parallel.
 func newFakeEngine(t *testing.T) *fakeEngine {
 	t.Helper()
 	f := &fakeEngine{t: t, dir: t.TempDir()}
@@ -69,7 +69,7 @@ esac
 	return f
 }
 
-// write puts a file into the engine's directory, by which it is told what to do.
+// write creates a file in the fake engine's directory. Such files control its behaviour.
 func (f *fakeEngine) write(name, text string) {
 	f.t.Helper()
 	if err := os.WriteFile(filepath.Join(f.dir, name), []byte(text), 0o644); err != nil {
@@ -77,7 +77,7 @@ func (f *fakeEngine) write(name, text string) {
 	}
 }
 
-// calls are all that was asked of it.
+// calls returns the log of invocations.
 func (f *fakeEngine) calls() string {
 	f.t.Helper()
 	text, err := os.ReadFile(filepath.Join(f.dir, "calls"))
@@ -87,13 +87,13 @@ func (f *fakeEngine) calls() string {
 	return string(text)
 }
 
-// node adds a container of a kind cluster; mark is "" for one that is not ours.
+// node adds a kind node container. An empty mark means that Reckon did not create it.
 func (f *fakeEngine) node(id, clusterName, mark string) {
 	f.t.Helper()
 	f.write(filepath.Join("containers", id), inspected(f.t, id, clusterName, mark))
 }
 
-// inspected is what an engine says of such a container.
+// inspected returns the inspect output for a node container.
 func inspected(t *testing.T, id, clusterName, mark string) string {
 	t.Helper()
 	mounts := []map[string]string{{"Source": "/lib/modules", "Destination": "/lib/modules"}}
@@ -122,7 +122,7 @@ func (f *fakeEngine) left() []string {
 	return out
 }
 
-// stateOf makes a cluster's directory.
+// writeState creates a cluster's directory and state file.
 func stateOf(t *testing.T, root, name string, alive, detached bool, phase string) {
 	t.Helper()
 	s := &state{Name: name, Phase: phase, Detached: detached, Nodes: 1, Owner: process.Identity{PID: 1 << 30}}
@@ -143,7 +143,7 @@ func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	root := t.TempDir()
 	stateOf(t, root, "mine", true, false, phaseReady)
 	f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
-	f.node("mine-stranger", "mine", "")                                    // same name, not ours
+	f.node("mine-stranger", "mine", "")                                    // same cluster name, not created by Reckon
 	f.node("mine-elsewhere", "mine", layoutOf(t.TempDir(), "mine").mark()) // another user's
 	f.node("other-control-plane", "other", layoutOf(root, "other").mark())
 	if err := Down(t.Context(), root, "mine"); err != nil {
@@ -193,8 +193,8 @@ func TestCleanRemovesWhatNobodyWillTakeDown(t *testing.T) {
 	}
 }
 
-// A program that was killed leaves its docker command and a node that docker lists
-// before it knows it.
+// A killed process leaves a running docker command and a node that docker lists but cannot inspect
+// yet.
 func TestCleanWaitsForANodeInTheMaking(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
@@ -276,8 +276,8 @@ func TestTheNodeImageIsTakenFromWhereItIs(t *testing.T) {
 	for name, tt := range map[string]struct {
 		image NodeImage
 		has   string // image that the engine has
-		want  string // reference
-		says  string // in the error
+		want  string // expected image reference
+		says  string // expected substring of the error
 	}{
 		"auto, upstream is here":     {NodeImage{Build: never}, pinnedImage(""), pinnedImage(""), ""},
 		"auto, built once":           {NodeImage{Build: ok, Built: yes}, built.Ref, built.Ref, ""},

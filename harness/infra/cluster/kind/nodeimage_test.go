@@ -64,7 +64,7 @@ func TestAnImageIsHadByWhateverWayThereIs(t *testing.T) {
 				if !errors.Is(err, ErrNoImage) || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "\n") {
 					t.Errorf("error %v, want %q in one line", err, tt.says)
 				}
-			case err != nil && !tt.build || got.ref != tt.want: // the engine of this test loads nothing
+			case err != nil && !tt.build || got.ref != tt.want: // the fake engine does not load images
 				t.Errorf("%+v, %v; want %s", got, err, tt.want)
 			}
 			if n := strings.Count(calls(), " pull "); n != tt.pulls {

@@ -52,7 +52,7 @@ func TestAClusterRunsTheControllerManagerOfItsOwnVersion(t *testing.T) {
 	}
 }
 
-// A provider that is forgotten somewhere must not become another one.
+// A provider that is missing from a table must not fall back to another provider.
 func TestEachProviderIsMadeUnderItsOwnName(t *testing.T) {
 	t.Parallel()
 	parts := map[string]toolchain.Artifact{

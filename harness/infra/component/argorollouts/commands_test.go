@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// patched notes patches in their order; it is a client of nothing.
+// patchRecorder is a fake client that records patches in order.
 type patched struct {
 	client.Client
 	sent []string
@@ -37,8 +37,8 @@ func (s statusOf) Patch(_ context.Context, obj client.Object, patch client.Patch
 	return s.p.note("status", obj, patch)
 }
 
-// What the plugin's getPatches makes of the same Rollouts, in the order in which
-// PromoteRollout sends it (promote/promote.go, v1.8.2 and v1.9.1).
+// The expected patches are those of the plugin's getPatches, in the order that PromoteRollout sends
+// them (promote/promote.go, v1.8.2 and v1.9.1).
 func TestCommandsSendWhatThePluginSends(t *testing.T) {
 	t.Parallel()
 	const (
@@ -78,7 +78,7 @@ func TestCommandsSendWhatThePluginSends(t *testing.T) {
 		command func(Commands, context.Context, *v1alpha1.Rollout) error
 		version string
 		rollout *v1alpha1.Rollout
-		want    []string // nil: an error
+		want    []string // nil means that an error is expected
 	}{
 		"promote, in a step":                      {promote, "v1.8.2", canary(3, at(1)), []string{`status {"status":{"currentStepIndex":2,"pauseConditions":null}}`}},
 		"promote, after the last step":            {promote, "v1.8.2", canary(3, at(3)), []string{`status {"status":{"currentStepIndex":3,"pauseConditions":null}}`}},

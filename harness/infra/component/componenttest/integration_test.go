@@ -40,7 +40,7 @@ const (
 	newer = "v1.9.2"
 )
 
-// TestComponentsInACluster uses one cluster for all that needs one.
+// TestComponentsInACluster shares one kind cluster among all its subtests.
 func TestComponentsInACluster(t *testing.T) {
 	began := time.Now()
 	c := Cluster(t, 0)
@@ -109,7 +109,7 @@ func istiodAsAsked(t *testing.T, mesh *istio.Istio) {
 	if text := get(t, mesh.Metrics(pods[0].Name)); !strings.Contains(text, "istio_build{") {
 		t.Errorf("metrics %.200s", text)
 	}
-	// Releases as `helm list` reads them.
+	// Read the releases as `helm list` does.
 	secrets, err := mesh.Client.Kube.CoreV1().Secrets(mesh.Namespace()).List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 	if err != nil {
 		t.Fatal(err)
@@ -184,8 +184,7 @@ func objects(t *testing.T, text string) []*unstructured.Unstructured {
 	return out
 }
 
-// canary takes a Rollout from one version to another and writes down the weights
-// on the way.
+// canary updates a Rollout and checks the sequence of canary weights.
 func canary(t *testing.T, controller *argorollouts.Deployed) {
 	client := controller.Client
 	if err := client.Apply(t.Context(), objects(t, workload)...); err != nil {
@@ -200,7 +199,7 @@ func canary(t *testing.T, controller *argorollouts.Deployed) {
 	go func() {
 		var all []int64
 		for e := range weights.ResultChan() {
-			if o, ok := e.Object.(*unstructured.Unstructured); ok { // else the watch broke: it was stopped
+			if o, ok := e.Object.(*unstructured.Unstructured); ok { // other events come from stopping the watch
 				all = append(all, canaryWeight(t, o))
 			}
 		}
@@ -208,14 +207,14 @@ func canary(t *testing.T, controller *argorollouts.Deployed) {
 	}()
 	update(t, client, "2")
 	awaitHealthy(t, client, 2)
-	time.Sleep(time.Second) // the last event may be on its way
+	time.Sleep(time.Second) // the last event may not have arrived yet
 	weights.Stop()
 	if got := <-seen; !slices.Equal(got, []int64{0, 20, 60, 100, 0}) {
 		t.Errorf("canary weights %v", got)
 	}
 }
 
-// canaryWeight is the weight of the route to the canary, -1 if there is none.
+// canaryWeight returns the weight of the canary route, or -1 if there is none.
 func canaryWeight(t *testing.T, o *unstructured.Unstructured) int64 {
 	routes, _, err := unstructured.NestedSlice(o.Object, "spec", "http")
 	if err != nil {
@@ -241,7 +240,7 @@ func update(t *testing.T, client *incluster.Client, version string) {
 	}
 }
 
-// awaitHealthy waits until the generation is rolled out.
+// awaitHealthy waits until the given revision is fully rolled out.
 func awaitHealthy(t *testing.T, client *incluster.Client, revision int) {
 	t.Helper()
 	ctx := await.Context(t)
@@ -266,8 +265,8 @@ func awaitHealthy(t *testing.T, client *incluster.Client, revision int) {
 	}
 }
 
-// logs follows a talker over a connection that breaks again and again, and the
-// controller's own log.
+// logs follows a talker pod's log over a connection that breaks repeatedly, and the controller's
+// log.
 func logs(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
 	if err := c.LoadImages(t.Context(), talker(t)); err != nil {
 		t.Fatal(err)
@@ -357,8 +356,7 @@ func talker(t *testing.T) string {
 	return archive
 }
 
-// breaker ends the stream of each log after a while, by turns as if it were the
-// end and with an error.
+// breaker cuts off each log stream after a while, alternating between a clean EOF and an error.
 type breaker struct {
 	next  http.RoundTripper
 	mu    sync.Mutex
@@ -441,7 +439,7 @@ func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
 }
 
 func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
-	tier.Wide.Need(t) // another release is compiled
+	tier.Wide.Need(t) // compiles a second release
 	after := Load(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
 	began := time.Now()
 	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer}, argorollouts.WithoutIstio())
@@ -474,7 +472,7 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.Deployed) {
 	}
 }
 
-// crash deletes the pod behind the back of who deployed it.
+// crash deletes the controller's pod without notifying the DeployedController.
 func crash(t *testing.T, controller *argorollouts.Deployed) {
 	t.Helper()
 	if err := controller.Client.Kube.CoreV1().Pods(controller.Log.Namespace).Delete(t.Context(), controller.Pod, metav1.DeleteOptions{}); err != nil {

@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// demo is a chart with a config map of each name. The one called "kept" outlives
-// its release.
+// demo returns a chart with one ConfigMap per name. The one named "kept" has the keep resource
+// policy.
 func demo(names ...string) *chart.Chart {
 	c := &chart.Chart{Metadata: &chart.Metadata{APIVersion: "v2", Name: "demo", Version: "1.2.3"}, Values: map[string]any{"size": 1}}
 	for _, name := range names {
@@ -36,7 +36,7 @@ data: {size: {{ quote .Values.size }}, revision: {{ quote .Release.Revision }}, 
 	return c
 }
 
-// states are of a release's revisions, the first one first.
+// states returns the status of each revision of a release, oldest first.
 func states(t *testing.T, h *Releases, name string) []string {
 	t.Helper()
 	all, err := h.history(t.Context(), name)
@@ -149,8 +149,7 @@ func TestWhatCannotBeReleasedIsRefused(t *testing.T) {
 	}
 }
 
-// TestARecordIsAsHelmsOwn reads a secret that Helm's storage wrote (v4.3.2), and
-// writes it again.
+// TestReleaseSecretMatchesHelm round-trips a Secret written by Helm v4.3.2.
 func TestARecordIsAsHelmsOwn(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/secret.json")
@@ -190,7 +189,7 @@ func TestARecordIsAsHelmsOwn(t *testing.T) {
 	}
 }
 
-// plain is the release in a secret, as it was written.
+// plain returns the release in a Secret as untyped JSON.
 func plain(t *testing.T, s *corev1.Secret) map[string]any {
 	t.Helper()
 	text, err := unpack(s.Data[secretKey])

@@ -18,15 +18,15 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// server is as much of an API server as releases need: it keeps secrets and
-// config maps, by path. What is applied has one owner, and so replaces what was.
+// server is a minimal API server that stores Secrets and ConfigMaps by path. An apply replaces the
+// whole object, because there is only one field manager.
 type server struct {
 	mu      sync.Mutex
 	objects map[string]*unstructured.Unstructured
-	refuse  string // a path that cannot be written
+	refuse  string // a path for which writes fail
 }
 
-// releases are those of the namespace drill.
+// releases starts the server and returns the Releases of the namespace "drill".
 func (s *server) releases(t *testing.T) *Releases {
 	t.Helper()
 	s.objects = map[string]*unstructured.Unstructured{}
@@ -40,7 +40,7 @@ func (s *server) releases(t *testing.T) *Releases {
 	return In("drill", client, config)
 }
 
-// names lists what there is of a kind, as namespace/name.
+// names lists the objects of a resource as namespace/name.
 func (s *server) names(resource string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

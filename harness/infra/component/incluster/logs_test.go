@@ -23,18 +23,18 @@ import (
 
 var talker = Container{Namespace: "ns", Pod: "pod", Name: "main"}
 
-// kubelet answers for one container as an API server does: what was written so
-// far, from sinceTime on, and what comes, until it breaks or the container ends.
+// kubelet is a fake API server for one container's log. It serves existing lines from sinceTime,
+// then follows new ones until the stream breaks or the container exits.
 type kubelet struct {
 	t *testing.T
 
 	mu       sync.Mutex
-	current  []string // "<time> <line>\n" of the run called id
+	current  []string // "<time> <line>\n" entries of the current run
 	previous []string
 	status   corev1.ContainerStatus
 	gone     bool
-	breaks   []int // lines after which each follow breaks
-	unclean  bool  // breaks within a line, with an error
+	breaks   []int // number of lines after which each stream breaks
+	unclean  bool  // break mid-line with an error
 	follows  int
 	changed  chan struct{}
 }
@@ -72,7 +72,7 @@ func (k *kubelet) end() {
 	})
 }
 
-// restart ends the run and begins another.
+// restart simulates a container restart.
 func (k *kubelet) restart() {
 	k.change(func() {
 		last := k.status.ContainerID
@@ -83,7 +83,7 @@ func (k *kubelet) restart() {
 	})
 }
 
-// write writes lines, each at its number of milliseconds.
+// write appends the lines numbered [from, to). Line n has a timestamp of n milliseconds.
 func (k *kubelet) write(from, to int) {
 	k.change(func() {
 		for i := from; i < to; i++ {
@@ -208,7 +208,7 @@ func TestEveryLineComesOnceHoweverOftenTheStreamBreaks(t *testing.T) {
 			k.write(0, 1000)
 			lines, result := collect(t.Context(), c)
 			await.Until(t, "first lines", func() bool { return len(lines()) > 700 })
-			k.write(1000, 20000) // 19 s, many times as much as is kept
+			k.write(1000, 20000) // 19 s of lines, far more than the follower keeps
 			await.Until(t, "further follows", func() bool { k.mu.Lock(); defer k.mu.Unlock(); return k.follows > len(k.breaks) })
 			await.Until(t, "line 20000", func() bool { return len(lines()) == 20000 })
 			k.write(20000, 20010)

@@ -31,12 +31,12 @@ import (
 // limit is a timeout that is longer than any test runs, even on a slow machine.
 const limit = time.Hour
 
-// frozen is a clock that stands still, and on which waiting is for real.
+// frozenClock has a fixed Now, but its timers run in real time.
 type frozen struct{ clock.RealClock }
 
 func (frozen) Now() time.Time { return time.Unix(1_800_000_000, 0) }
 
-// held is an istiod of a fake cluster in a test's hands.
+// deploymentFixture is a ManagedDeployment in a fake cluster.
 type held struct {
 	*Deployment
 	t    *testing.T
@@ -87,7 +87,7 @@ func (h *held) event(e recording.Replica) {
 	h.events = append(h.events, strings.TrimSpace(fmt.Sprint(e.Name, " ", e.Event, " ", e.How)))
 }
 
-// update makes or changes a pod.
+// update creates or updates a pod.
 func (h *held) update(name string, ready bool, change func(*corev1.Pod)) {
 	h.t.Helper()
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: Namespace, UID: types.UID(name), Labels: map[string]string{"app": "istiod"}}}
@@ -111,7 +111,7 @@ func (h *held) update(name string, ready bool, change func(*corev1.Pod)) {
 
 func leaving(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Unix(1_800_000_000, 0)) }
 
-// sees waits until these are all events.
+// awaitEvents waits until the recorded events equal want.
 func (h *held) sees(want ...string) {
 	h.t.Helper()
 	await.Until(h.t, fmt.Sprintf("events %q", want), func() bool {
@@ -186,7 +186,7 @@ func TestAPodWhoseProgramEndsByItselfFailsTheRun(t *testing.T) {
 	t.Parallel()
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}}
 	h := hold(t)
-	h.update("a", true, func(p *corev1.Pod) { // before it was held
+	h.update("a", true, func(p *corev1.Pod) { // a restart from before the watch began
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, LastTerminationState: ended}}
 	})
 	h.sees("a started", "a ready")
@@ -332,7 +332,7 @@ func TestTheChartHasWhatTheSpecSays(t *testing.T) {
 	}
 }
 
-// valueOf is a variable's value, or the limit that it has it from.
+// valueOf returns an environment variable's value, or the resource field that it refers to.
 func valueOf(e corev1.EnvVar) string {
 	if e.ValueFrom != nil && e.ValueFrom.ResourceFieldRef != nil {
 		return e.ValueFrom.ResourceFieldRef.Resource

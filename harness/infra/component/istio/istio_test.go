@@ -29,7 +29,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// sources are the module's, of every version that this machine has.
+// sources returns the source directory of each Istio version in the module cache.
 func sources(t *testing.T) []string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMODCACHE").Output()
@@ -43,7 +43,7 @@ func sources(t *testing.T) []string {
 	return dirs
 }
 
-// manifest is what a chart comes to, without a cluster.
+// manifest renders a chart without a cluster.
 func manifest(t *testing.T, name string, c *chart.Chart, values map[string]any) string {
 	t.Helper()
 	r := &release.Release{Name: name, Namespace: Namespace, Chart: c, Config: values, Version: 1, Info: &release.Info{}}
@@ -53,7 +53,7 @@ func manifest(t *testing.T, name string, c *chart.Chart, values map[string]any) 
 	return r.Manifest
 }
 
-// rendered are the objects that a configuration comes to.
+// rendered returns the objects rendered for a configuration.
 func rendered(t *testing.T, assets string, c Config) []*unstructured.Unstructured {
 	t.Helper()
 	all, err := loadCharts(assets)
@@ -67,7 +67,7 @@ func rendered(t *testing.T, assets string, c Config) []*unstructured.Unstructure
 	return objects
 }
 
-// configured has something to say of everything that Config knows.
+// fullConfig returns a Config with every chart option set.
 func configured() Config {
 	return Config{
 		Image: "localhost/reckon/istiod:x", Replicas: 3, ConnectionAge: time.Minute, Args: []string{"--shutdownDuration=1s"},
@@ -77,9 +77,8 @@ func configured() Config {
 	}
 }
 
-// TestManifestsAreHelmsToTheLetter compares with what Helm's own action
-// (action.Install of v4.3.2, as a client-side dry run) made of the same charts and
-// values, of which there are the digests.
+// TestManifestsMatchHelm compares the manifests with stored digests of Helm's output for the same
+// charts and values (action.Install of v4.3.2, client-side dry run).
 func TestManifestsAreHelmsToTheLetter(t *testing.T) {
 	t.Parallel()
 	helms, err := os.ReadFile("testdata/manifests.sha256")
@@ -90,7 +89,7 @@ func TestManifestsAreHelmsToTheLetter(t *testing.T) {
 	for _, dir := range sources(t) {
 		version := filepath.Base(dir)
 		if !strings.Contains(string(helms), version) {
-			continue // Helm's action was not asked about it
+			continue // no stored digest for this version
 		}
 		compared++
 		all, err := loadCharts(dir)
@@ -176,7 +175,7 @@ func TestUpstreamsOwnPaceIsKeptUnlessAsked(t *testing.T) {
 	for _, dir := range sources(t)[:1] {
 		for _, o := range rendered(t, dir, Config{Image: "localhost/reckon/istiod:x"}) {
 			if o.GetKind() == "PodDisruptionBudget" {
-				t.Error("a budget for one replica keeps its node from being drained") // as the chart has it
+				t.Error("a budget for one replica keeps its node from being drained") // the chart's own behaviour
 			}
 			if o.GetKind() != "Deployment" {
 				continue
@@ -211,7 +210,7 @@ func TestAssetsWithoutChartsAreNamed(t *testing.T) {
 	}
 }
 
-// The API server that hangs is one that never answers.
+// The fake API server never responds.
 func TestACancelledContextEndsWhatHelmHasUnderWay(t *testing.T) {
 	t.Parallel()
 	hang := make(chan struct{})

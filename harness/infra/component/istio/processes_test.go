@@ -31,7 +31,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
-// The test binary plays pilot-discovery when it is started as one.
+// TestMain makes the test binary act as pilot-discovery when its first argument is "discovery".
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "discovery" {
 		os.Exit(playDiscovery(os.Args[2:]))
@@ -39,8 +39,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// playDiscovery is Ready at once, ends a little after it is told to, and plays
-// what the further arguments of a spec say.
+// fakeDiscovery imitates pilot-discovery. It is Ready immediately and exits shortly after SIGTERM,
+// unless the spec's extra arguments select other behaviour.
 func playDiscovery(args []string) int {
 	f := flag.NewFlagSet("discovery", flag.ContinueOnError)
 	at, metrics := f.String("httpAddr", "", ""), f.String("monitoringAddr", "", "")
@@ -76,7 +76,7 @@ func playDiscovery(args []string) int {
 	return 1
 }
 
-// rig is replicas that are played, and all that was said of them.
+// processFixture is a ProcessSet of fake replicas, with the events that it reported.
 type rig struct {
 	*Processes
 	t   *testing.T
@@ -110,7 +110,7 @@ func newRig(t *testing.T, change ...func(*ProcessConfig)) *rig {
 	return r
 }
 
-// end wants every process gone, however it is, and each event in its place.
+// end closes the set and checks that all processes are gone and their events are in order.
 func (r *rig) end() {
 	if err := r.Close(context.Background()); err != nil {
 		r.t.Error(err)
@@ -168,7 +168,7 @@ func (r *rig) choices() []string {
 	return slices.Clone(r.ready)
 }
 
-// of are the events of a replica, those that were brought about with their means.
+// eventsOf returns a replica's events, with the removal method where there is one.
 func (r *rig) of(name string) (out []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -187,7 +187,7 @@ func (r *rig) deploy(replicas int) {
 	}
 }
 
-// settle waits until the replicas are these, all Ready.
+// awaitReplicas waits until exactly the named replicas exist and are Ready.
 func (r *rig) settle(want ...string) {
 	r.t.Helper()
 	if err := r.AwaitReady(r.t.Context(), len(want), limit); err != nil {
@@ -201,7 +201,7 @@ func (r *rig) settle(want ...string) {
 	}
 }
 
-// sees waits until all that is told of a replica is this.
+// awaitEvents waits until a replica's events equal want.
 func (r *rig) sees(name string, want ...string) {
 	r.t.Helper()
 	await.Until(r.t, fmt.Sprintf("%s does %v", name, want), func() bool { return slices.Equal(r.of(name), want) })
@@ -219,8 +219,7 @@ func (r *rig) evict(how component.Eviction, names ...string) {
 	}
 }
 
-// freePorts are not of those that the kernel gives to connections and to tests
-// that ask it for any.
+// freePorts returns free ports below the ephemeral range, which other connections and tests use.
 func freePorts(n int) ([]int, error) {
 	const first, last = 12000, 32000
 	var out []int
@@ -306,8 +305,8 @@ func TestAReplicaThatIsAwaitedIsScaledAwayFirst(t *testing.T) {
 	r.settle("istiod-1", "istiod-2")
 }
 
-// What a restart may never do, whatever the surge: fewer Ready than are wanted, or
-// more at once than the surge allows.
+// During a restart, the Ready count must not drop below the desired number, and the total must not
+// exceed it by more than maxSurge.
 func TestARestartKeepsToItsSurge(t *testing.T) {
 	for name, c := range map[string]struct{ replicas, surge int }{"one at a time": {3, 1}, "all at once": {3, 3}, "more than there are": {2, 5}} {
 		t.Run(name, func(t *testing.T) {
@@ -333,7 +332,7 @@ func TestARestartKeepsToItsSurge(t *testing.T) {
 				case recording.ReplicaReady:
 					ready++
 				case recording.ReplicaUnready:
-					there-- // it is told to end, and a Deployment does not count it any more
+					there-- // a Deployment does not count terminating replicas
 					ready--
 				}
 				if there > c.replicas+c.surge || i >= 2*c.replicas && ready < c.replicas {
@@ -374,7 +373,7 @@ func TestAReplicaThatDiesBeforeItIsReadyIsDeploysError(t *testing.T) {
 	}
 }
 
-// hurried is a clock on which limits are over once a replica has said something.
+// expiringClock is a clock whose timers fire as soon as a replica has written to its log.
 type hurried struct {
 	clock.RealClock
 	log string
@@ -394,7 +393,7 @@ func (h *hurried) NewTimer(time.Duration) clock.Timer {
 	return t
 }
 
-// over is a timer that is over when it is told.
+// manualTimer is a timer that fires when the test triggers it.
 type over chan time.Time
 
 func (o over) C() <-chan time.Time    { return o }
@@ -476,7 +475,7 @@ func TestAProfileWithoutItsNumbersIsNoHeap(t *testing.T) {
 	}
 }
 
-// A replica with a limit is in a group of its own, and the group goes with it.
+// A replica with a CPU limit runs in its own cgroup, which is removed with it.
 func TestALimitOnCPUIsEnforcedAndTold(t *testing.T) {
 	t.Parallel()
 	type told struct {

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// sample is a tree with one of everything, built in the given order.
+// sample returns a tree with every kind of entry, added in forward or reverse order.
 func sample(t *testing.T, reverse bool) *Tree {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "program")
@@ -66,7 +66,7 @@ func TestTheSameFilesMakeTheSameDigests(t *testing.T) {
 			t.Fatal(err)
 		}
 		digests = append(digests, d.String())
-		time.Sleep(10 * time.Millisecond) // times of files and of the making must not count
+		time.Sleep(10 * time.Millisecond) // file and build times must not affect the digest
 	}
 	if digests[0] != digests[1] {
 		t.Errorf("digests %v", digests)
@@ -207,7 +207,7 @@ func checkOCI(t *testing.T, file, ref string, img v1.Image) {
 	}
 }
 
-// The test's own surroundings are a root file system.
+// The test uses this machine's root file system.
 func TestProgramsComeWithLoaderAndLibraries(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/bin/ls"); err != nil {
