@@ -150,7 +150,7 @@ func TestEveryFieldIsFound(t *testing.T) {
 	})
 }
 
-// FuzzFind: whatever a text and a path are, there is an answer within the text.
+// FuzzFind checks that Find returns a line within the text for any text and path.
 func FuzzFind(f *testing.F) {
 	for _, text := range []string{rollout, "a: &a [*a]\n", "a: &a\n  <<: [*a, *a]\n", "{\"a\": [1, {}]}", "? [a]\n: b\n", "- - - a\n", "a: b: c", "\xff", "a: !!binary x\n", "%YAML 9\n---\n"} {
 		f.Add([]byte(text), "spec.strategy.canary.steps[1].pause")
@@ -160,7 +160,7 @@ func FuzzFind(f *testing.F) {
 		path := yamlpos.Path(field)
 		parsed, _ := yamlpos.Parse(text, 1)
 		got := parsed.Find(path...)
-		// YAML knows more breaks than these (https://yaml.org/spec/1.1/#b-break).
+		// YAML has additional line break characters (https://yaml.org/spec/1.1/#b-break).
 		breaks := 1 + bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) + bytes.Count(text, []byte("\u0085")) + bytes.Count(text, []byte("\u2028")) + bytes.Count(text, []byte("\u2029"))
 		if got.Depth > len(path) || got.Line < 0 || !bytes.HasPrefix(text, []byte("\xff")) && !bytes.HasPrefix(text, []byte("\xfe")) && got.Line > breaks {
 			t.Errorf("%+v in a text of %d lines for %q", got, breaks, path)

@@ -40,7 +40,7 @@ const (
 type Manifest struct {
 	Format string `json:"format"`
 	ID     string `json:"id"`
-	// Began is the start time, and Reckon is the version of Reckon that started the campaign.
+	// StartTime and ReckonVersion record when the campaign was started and by which version.
 	Began  time.Time `json:"began"`
 	Reckon string    `json:"reckon"`
 	// Drill and Overrides are the inputs from which the plan can be recomputed.
@@ -53,7 +53,7 @@ type Manifest struct {
 	// ShardInfo is set if the campaign is a shard.
 	Part     *Part  `json:"part,omitempty"`
 	PlanHash string `json:"planHash"`
-	// Plan is the full plan, and Chosen names the cells that the filters selected.
+	// Plan is the full plan, and SelectedCells names the cells that match the filters.
 	Plan   *plan.Plan `json:"plan"`
 	Chosen []string   `json:"chosen"`
 	// Predictions holds the prediction for each chosen cell, by cell name.

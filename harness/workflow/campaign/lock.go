@@ -18,7 +18,7 @@ type hold struct{ lock *filelock.Lock }
 // LockedError reports that another process is running the campaign.
 type HeldError struct {
 	ID string
-	// By identifies that process. It is zero if the process has not written its identity yet.
+	// Holder identifies that process. It is zero until the process has written its identity.
 	By process.Identity
 }
 

@@ -18,7 +18,7 @@ import (
 
 // WorkOrder lists the runs that a Job's pods execute.
 type Order struct {
-	// Reckon is the version of the client. The workers must have the same version.
+	// ReckonVersion is the version of the client. The workers must have the same version.
 	Reckon string `json:"reckon"`
 	// Parallel is the number of concurrent runs in each pod.
 	Parallel int `json:"parallel"`

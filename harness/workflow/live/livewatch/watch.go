@@ -35,7 +35,7 @@ type Run struct {
 	Guards     map[string]float64
 	Gate       judge.Gate
 	Results    string
-	// Reckon is the version of Reckon.
+	// ReckonVersion is written to the recording header.
 	Reckon string
 	// Logf prints a progress message.
 	Say func(format string, args ...any)

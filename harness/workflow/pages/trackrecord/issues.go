@@ -13,7 +13,7 @@ import (
 
 // Issue is one public bug report.
 type Issue struct {
-	// URL links to the report, and About summarizes it in one sentence.
+	// URL links to the report, and Summary describes it in one sentence.
 	URL   string `json:"url"`
 	About string `json:"about"`
 	// Bad and Good are the affected and unaffected versions according to the report.
@@ -32,7 +32,7 @@ type Run struct {
 	// Kubernetes overrides the drill's version, which then appears in the cell's name.
 	Kubernetes string `json:"kubernetes,omitempty"`
 	Cell       string `json:"cell"`
-	// Shows lists the IDs of the claims and guards to display.
+	// ResultIDs lists the IDs of the claims and guards to display.
 	Shows []string `json:"shows"`
 
 	// cell is set by Load.
