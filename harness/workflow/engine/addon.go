@@ -25,7 +25,7 @@ type Rollouts struct {
 	Parts Parts
 }
 
-// Accompany installs the CRDs and starts the controller. The controller outlives this process and
+// Install applies the CRDs and starts the controller. The controller outlives this process and
 // stops with the cluster.
 func (r Rollouts) Accompany(ctx context.Context, c cluster.Cluster) error {
 	artifact, ok := r.Parts[scenario.ArgoRollouts]
