@@ -195,8 +195,8 @@ func TestControllerManagerVersionIsKubernetesUnlessItHasItsOwn(t *testing.T) {
 	}
 }
 
-// leaky is a scenario whose guard is safe up to two drops: one for each element of the
-// list that is not the last, ten where nobody is ready, none with the window unset.
+// leaky is a fake scenario whose guard allows up to two drops. Each list element but the last adds
+// one drop, and Ready=false adds ten. With the window unset, there are none.
 type leaky struct{ scenario.Scenario }
 
 type leaks struct {

@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 )
 
-// answering is a part that gives a sign of life every second, but stands still between
-// two times.
+// heartbeatSampler simulates a component that sends a heartbeat every second, except between from
+// and to.
 func answering(part string, from, to time.Duration) recorder.Sampler {
 	begin := time.Now()
 	return recorder.Answers(part, recorder.Sampler{Name: part, Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {

@@ -61,7 +61,7 @@ func TestPolicyChanges(t *testing.T) {
 			for _, n := range strings.Fields(c.marked) {
 				r.marked[types.UID(n)] = true
 			}
-			for _, p := range c.pods { // a runs for 3 s, b for 2 s, c for 1 s
+			for _, p := range c.pods { // a has run for 3 s, b for 2 s, c for 1 s
 				r.running[p.UID] = now.Add(-time.Duration('d'-p.Name[0]) * time.Second)
 			}
 			up, down, _ := r.changes(c.policy, c.pods, now)
@@ -100,7 +100,7 @@ func TestARefusedPodIsNotReady(t *testing.T) {
 	}
 }
 
-// TestARefusalOfOneVersion: the pods of a StatefulSet keep their name.
+// StatefulSet pods keep their name across versions, so a pod can be blocked at one version only.
 func TestARefusalOfOneVersion(t *testing.T) {
 	r := NewReadiness(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
 	was, is := pod("a", corev1.PodRunning), pod("a", corev1.PodRunning)
@@ -152,7 +152,7 @@ func (c *statusClient) seen() []string {
 	return slices.Clone(c.patched)
 }
 
-// stalePods never shows what was marked: the watch lags for ever.
+// stalePods simulates a watch that never delivers the readiness updates.
 type stalePods struct{ pods []*corev1.Pod }
 
 func (s stalePods) Pods(context.Context) (func() []*corev1.Pod, <-chan struct{}, error) {
@@ -188,14 +188,14 @@ func TestRampReadiesOnePodEachTickThoughTheWatchLags(t *testing.T) {
 	}
 }
 
-// noPods stands for an informer that is ended before it has synced.
+// noPods simulates an informer that is stopped before it has synced.
 type noPods struct{}
 
 func (noPods) Pods(ctx context.Context) (func() []*corev1.Pod, <-chan struct{}, error) {
 	return nil, nil, context.Cause(ctx)
 }
 
-// A script that fails at once must not be told as a failure of the readiness.
+// If the script fails immediately, the readiness controller must not report an error of its own.
 func TestAnEndBeforeTheBeginIsNoError(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/explore"
 )
 
-// numbers is a space of the numbers below a bound: each leads to its double and to the next
-// one, and some are found.
+// numbers returns a space whose states are the integers below bound. A move doubles or increments
+// the state, and reaching one of the targets is a discovery.
 func numbers(bound int, wanted ...int) explore.Space[int, string, int] {
 	step := func(move string, to int) explore.Step[int, string, int] {
 		out := explore.Step[int, string, int]{Move: move, To: to % bound}
@@ -69,7 +69,8 @@ func TestAnInterruptLeavesWhatIsKnown(t *testing.T) {
 	}
 }
 
-// TestNoFewerMovesLeadThere: against a search one after the other.
+// TestSearchMatchesSequentialSearch compares the path lengths with those of a simple sequential
+// search.
 func TestNoFewerMovesLeadThere(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -23,7 +23,8 @@ const (
 	ReplicasRemoved = "removed"
 )
 
-// ApplyParams are the scenario's parameters. Replicas are those that the manifest has.
+// ApplyParams holds the parameters of the autoscaled-apply scenario. Replicas is the value in the
+// manifest.
 type ApplyParams struct {
 	workload.OwnDeployment
 	Replicas    int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
@@ -33,7 +34,8 @@ type ApplyParams struct {
 	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
-// ApplyScenario is autoscaled-apply.
+// ApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
+// checks how far the replica count drops and how it recovers.
 type ApplyScenario struct{}
 
 func (ApplyScenario) Name() string { return "autoscaled-apply" }

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// UpdateParams are the scenario's parameters.
+// UpdateParams holds the parameters of the autoscaled-update scenario.
 type UpdateParams struct {
 	workload.Deployment
 	MinReplicas int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
@@ -20,7 +20,8 @@ type UpdateParams struct {
 	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
-// UpdateScenario is autoscaled-update.
+// UpdateScenario updates a Deployment that has an HPA while the usage per pod stays constant, so
+// that only the update's surge changes the number of pods.
 type UpdateScenario struct{}
 
 var (

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Recordings of real runs, by what they are about.
+// Recordings of real runs.
 const (
 	atTarget = "testdata/v1.37.2-at-the-target"
 	above    = "testdata/v1.37.2-above-the-target"
@@ -42,7 +42,7 @@ func TestRealRunsKeepEveryClaim(t *testing.T) {
 	}
 }
 
-// The prediction counts syncs; the clusters say how often they are.
+// The prediction counts HPA syncs, so its sync period must match that of the recorded clusters.
 func TestTheSyncPeriodIsThatOfTheClusters(t *testing.T) {
 	t.Parallel()
 	for _, dir := range recordings(t) {
@@ -55,7 +55,7 @@ func TestTheSyncPeriodIsThatOfTheClusters(t *testing.T) {
 
 func every(*recording.Object, *series.View) bool { return true }
 
-// during returns the first fact about a resource after a step's begin.
+// firstEventAfter returns the index of the first event about a resource after a step starts.
 func during(tp *enginetest.Tape, step, resource string) int {
 	begin := tp.StepBegin(step)
 	for nth := 0; ; nth++ {
@@ -65,20 +65,20 @@ func during(tp *enginetest.Tape, step, resource string) int {
 	}
 }
 
-// write inserts, right after fact at, the object of fact i with a field changed.
+// insertChange inserts a copy of event i after index at, with one field changed.
 func write(tp *enginetest.Tape, at, i int, value any, path ...string) int {
 	at = tp.Insert(at, i, func(o *recording.Object) { o.Change = recording.Modified })
 	tp.Set(at, value, path...)
 	return at
 }
 
-// resize inserts a Deployment of another size when the update is under way.
+// resize inserts a change of the Deployment's replica count during the update.
 func resize(tp *enginetest.Tape, size int) {
 	i := during(tp, workload.StepSettle, workload.Deployments)
 	write(tp, i, i, size, "spec", "replicas")
 }
 
-// set changes a field of every status of the autoscaler from the update on.
+// setHPAField changes a field in every HPA event from the update onward.
 func set(tp *enginetest.Tape, value any, path ...string) {
 	for i := tp.StepBegin(workload.StepUpdate); i < len(tp.Facts); i++ {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.Autoscalers {
@@ -87,8 +87,7 @@ func set(tp *enginetest.Tape, value any, path ...string) {
 	}
 }
 
-// silence drops what was seen of the autoscaler in a step, and after it if the
-// step is the last that it was seen in.
+// dropHPAEvents removes the HPA's events between the starts of two steps.
 func silence(tp *enginetest.Tape, from, to string) {
 	begin, end := tp.StepBegin(from), tp.StepBegin(to)
 	for i := end; i > begin; i-- {
@@ -130,7 +129,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 		"the size changes after the end": {atTarget, func(tp *enginetest.Tape) {
 			at := tp.StepBegin(workload.StepQuiet)
 			at = write(tp, at, tp.Find(workload.Deployments, 0, every), 9, "spec", "replicas")
-			tp.Facts[at].T++ // after the begin of the step
+			tp.Facts[at].T++ // after the start of the step
 		}, []string{"quiet-autoscaler"}},
 		"the size before the update is another": {above, func(tp *enginetest.Tape) {
 			i := tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 11 })
@@ -163,7 +162,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// An autoscaler that does not look after the end may want anything.
+// A stable replica count proves nothing if the HPA does not sync during the quiet period.
 func TestASilentAutoscalerProvesNothing(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, atTarget)
@@ -175,7 +174,7 @@ func TestASilentAutoscalerProvesNothing(t *testing.T) {
 	}
 }
 
-// A path that was allowed says what it was.
+// TestObservedValues checks the text that passing claims report as observed.
 func TestWhatWasSeen(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]map[string]string{
@@ -194,7 +193,7 @@ func TestWhatWasSeen(t *testing.T) {
 	}
 }
 
-// What the model predicts of usage below the target is unsafe, and the guard says so.
+// With usage below the target, the model predicts a needless scale-up, which must break the guard.
 func TestTheGuardBreaksAsPredicted(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]judge.Status{atTarget: judge.Held, above: judge.Held, below: judge.Broken, unbound: judge.Broken} {

@@ -14,10 +14,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/autoscaled"
 )
 
-// versions has one release of each group of the models, and one that none covers.
+// versions has one release from each version group of the models, and one that no group covers.
 var versions = []string{"v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2", "v1.99.0"}
 
-// params are the defaults, changed.
+// params returns the default parameters with change applied.
 func params(change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
 	p := autoscaled.UpdateScenario{}.Defaults().(*autoscaled.UpdateParams)
 	if change != nil {
@@ -42,7 +42,7 @@ func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Pre
 	return out
 }
 
-// spread is the scenario with parameters that reach all branches of its prediction.
+// forEachCase calls yield with parameters that cover all branches of the prediction.
 func spread(yield func(name, version string, p *autoscaled.UpdateParams)) {
 	for _, version := range versions {
 		for _, replicas := range []int{1, 3, 8} {
@@ -86,7 +86,7 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	})
 }
 
-// What operators ask, in the words of the answer key.
+// TestPredictions checks the predictions for common configurations.
 func TestAnswerKey(t *testing.T) {
 	t.Parallel()
 	at := func(usage, most int, change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {

@@ -23,7 +23,7 @@ const (
 	ReadinessOneByOne = "one-by-one"
 )
 
-// RollingUpdateParams are the scenario's parameters.
+// RollingUpdateParams holds the parameters of the rolling-update scenario.
 type RollingUpdateParams struct {
 	workload.Deployment
 	Readiness string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
@@ -35,7 +35,9 @@ type RollingUpdateParams struct {
 	workload.Serving
 }
 
-// RollingUpdateScenario is rolling-update.
+// RollingUpdateScenario changes a Deployment's pod template and checks that the rollout stays
+// within maxSurge and maxUnavailable. It can also scale the Deployment or apply a third template
+// during the update.
 type RollingUpdateScenario struct{}
 
 var (

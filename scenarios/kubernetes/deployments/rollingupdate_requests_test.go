@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// reset is a request that a pod had taken when it ended.
+// reset is the failure of a request that was in flight when its pod exited.
 var reset = recording.Failure{Cause: recording.Reset, Text: "connection reset by peer"}
 
-// settling are the client's intervals from the update to its end.
+// updateIntervals returns the indexes of the client's traffic intervals during the update.
 func settling(tp *enginetest.Tape) []int {
 	return tp.During(workload.StepSettle, tp.Requests(driver.HTTP))
 }
@@ -56,7 +56,7 @@ func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
 	}
 }
 
-// A client that died may have missed what was lost.
+// A client that died may have missed failed requests.
 func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-four", "kind-four-preStop"} {

@@ -12,14 +12,15 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// set finds the nth fact about the ReplicaSet of a version with that size.
+// findReplicaSet returns the index of the nth event in which a version's ReplicaSet has the given
+// size.
 func set(tp *enginetest.Tape, version string, size, nth int) int {
 	return tp.Find(workload.ReplicaSets, nth, func(_ *recording.Object, v *series.View) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
 
-// readyPod finds the nth fact that says that a pod of a version is ready.
+// readyPod returns the index of the nth event in which a pod of a version is ready.
 func readyPod(tp *enginetest.Tape, version string, nth int) int {
 	return tp.Find(workload.Pods, nth, func(_ *recording.Object, v *series.View) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == version && v.Is("Ready", "True") && v.Metadata.DeletionTimestamp == ""
@@ -32,13 +33,13 @@ func deleted(version string) func(o *recording.Object, v *series.View) bool {
 	}
 }
 
-// terminate inserts, after fact at, that the pod of fact i is being deleted.
+// terminate inserts an event after index at that marks the pod of event i as terminating.
 func terminate(tp *enginetest.Tape, at, i int) {
 	at = tp.Insert(at, i, func(o *recording.Object) { o.Change = recording.Modified })
 	tp.Set(at, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
 }
 
-// write inserts, right after fact i about a ReplicaSet, that its size is another.
+// insertResize inserts an event after event i that changes its ReplicaSet's size.
 func write(tp *enginetest.Tape, i, size int) {
 	at := tp.Insert(i, i, func(o *recording.Object) { o.Change = recording.Modified })
 	tp.Set(at, size, "spec", "replicas")
@@ -149,7 +150,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		"a size changes after the end": {"four", func(tp *enginetest.Tape) {
 			at := tp.StepBegin(workload.StepQuiet)
 			i := tp.Insert(at, set(tp, "v1", 0, 0), func(o *recording.Object) { o.Change = recording.Modified })
-			tp.Facts[i].T++ // after the begin of the step
+			tp.Facts[i].T++ // after the start of the step
 			tp.Set(i, 1, "spec", "replicas")
 		}, "quiet"},
 	} {
@@ -162,8 +163,8 @@ func TestRollingUpdateRecordingsPass(t *testing.T) {
 	enginetest.Pass(t, "testdata/rolling-update/none", "testdata/rolling-update/two", "testdata/rolling-update/four", "testdata/rolling-update/scaled-up", "testdata/rolling-update/rollover", "testdata/rolling-update/recreate", "testdata/rolling-update/lingering")
 }
 
-// A controller that does not answer after the quiet period may have been dead
-// all the time: its silence proves nothing.
+// A controller that fails the liveness check may have been dead throughout the quiet period, so the
+// claim must be inconclusive.
 func TestSilenceWithoutASignOfLifeProvesNothing(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, "testdata/rolling-update/four")

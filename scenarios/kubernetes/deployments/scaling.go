@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// ScalingParams are the scenario's parameters.
+// ScalingParams holds the parameters of the scaling scenario.
 type ScalingParams struct {
 	workload.Deployment
 	Sizes   []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
@@ -22,7 +22,7 @@ type ScalingParams struct {
 	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
-// ScalingScenario is scaling.
+// ScalingScenario scales an idle Deployment through a list of replica counts, which may include 0.
 type ScalingScenario struct{}
 
 var (
@@ -101,7 +101,7 @@ func (s ScalingScenario) Script(ctx context.Context, params any, st *driver.Stag
 	return workload.InOrder(ctx, acts...)
 }
 
-// ScalingStepName names the i-th scaling.
+// ScalingStepName returns the name of the step for the i-th scaling, counted from 0.
 func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
 
 // Predict expects one write per scaling, because there is only one active ReplicaSet.

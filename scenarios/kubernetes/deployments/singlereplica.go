@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// SingleReplicaRestartParams are the scenario's parameters.
+// SingleReplicaRestartParams holds the parameters of the single-replica-restart scenario.
 type SingleReplicaRestartParams struct {
 	workload.Deployment
 	Startup scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
@@ -18,7 +18,8 @@ type SingleReplicaRestartParams struct {
 	workload.Serving
 }
 
-// SingleReplicaRestartScenario is single-replica-restart.
+// SingleReplicaRestartScenario runs `kubectl rollout restart` on a Deployment with one pod. Whether
+// this causes an outage depends on how maxSurge and maxUnavailable are rounded.
 type SingleReplicaRestartScenario struct{}
 
 var _ scenario.Scenario = SingleReplicaRestartScenario{}

@@ -61,7 +61,8 @@ func (SingleReplicaRestartScenario) Predict(in scenario.Input) (judge.Prediction
 	return out, nil
 }
 
-// outageGuard: a pod is ready at any time. The model knows where it is not.
+// outageGuard returns the guard that requires a ready pod at all times. It expects a violation if
+// the strategy allows zero available pods.
 func outageGuard(k workload.Key, limits map[string]float64, least int) judge.Guard {
 	expected := 0.0
 	if least == 0 {

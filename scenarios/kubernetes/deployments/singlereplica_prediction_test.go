@@ -19,7 +19,7 @@ func with(t *testing.T, text string) any {
 	return params
 }
 
-// TestWorstSecondOfRequests: what the guard errors expects on real pods, in percent.
+// TestPredictedPeakErrorRate checks the error guard's expected value on real pods, in percent.
 func TestWorstSecondOfRequests(t *testing.T) {
 	t.Parallel()
 	none, all := 0.0, 100.0

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// refused is a request that was led to a pod which accepts none.
+// refused is the failure of a request that was routed to a pod that no longer accepts connections.
 var refused = recording.Failure{Cause: recording.Refused, Text: "connection refused"}
 
-// answered are those of the intervals that a version answered without a failure.
+// servedBy returns the intervals in which one version served all requests without a failure.
 func answered(tp *enginetest.Tape, intervals []int, version string) []int {
 	var out []int
 	for _, i := range intervals {
@@ -26,7 +26,7 @@ func answered(tp *enginetest.Tape, intervals []int, version string) []int {
 	return out
 }
 
-// lost are those of the intervals in which every request failed.
+// allFailed returns the intervals in which every request failed.
 func lost(tp *enginetest.Tape, intervals []int) []int {
 	var out []int
 	for _, i := range intervals {
@@ -37,7 +37,7 @@ func lost(tp *enginetest.Tape, intervals []int) []int {
 	return out
 }
 
-// mend has a version answer what failed.
+// turnIntoSuccesses replaces the failures in the intervals with responses from a version.
 func mend(tp *enginetest.Tape, intervals []int, version string) {
 	for _, i := range intervals {
 		tr := *tp.Facts[i].Traffic
@@ -49,7 +49,8 @@ func mend(tp *enginetest.Tape, intervals []int, version string) {
 	}
 }
 
-// neverEnded drops what says that the pods of v1 have ended, until they are gone.
+// dropSucceededEvents removes the events in which a v1 pod has phase Succeeded, so that it appears
+// to run until it is deleted.
 func neverEnded(tp *enginetest.Tape) {
 	for i := len(tp.Facts) - 1; i >= 0; i-- {
 		o := tp.Facts[i].Object
@@ -102,7 +103,7 @@ func TestSingleReplicaTamperedRequestsBreakClaims(t *testing.T) {
 	}
 }
 
-// A client that died may have missed what was lost.
+// A client that died may have missed failed requests.
 func TestSingleReplicaIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-preStop", "kind-drain", "kind-preStop-and-no-surge"} {

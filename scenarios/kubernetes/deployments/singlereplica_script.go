@@ -49,7 +49,7 @@ func (s SingleReplicaRestartScenario) Script(ctx context.Context, params any, st
 	return workload.InOrder(ctx, acts...)
 }
 
-// createPDB creates the budget and waits until the disruption controller counts.
+// createPDB creates a PodDisruptionBudget and waits until its status counts the pod.
 func createPDB(ctx context.Context, st *driver.Stage) error {
 	if err := st.Client.Create(ctx, workload.Budget(st.Namespace, intstr.FromInt32(1))); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// StalledUpdateParams are the scenario's parameters.
+// StalledUpdateParams holds the parameters of the stalled-update scenario.
 type StalledUpdateParams struct {
 	workload.Deployment
 	Ready      int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
@@ -16,7 +16,9 @@ type StalledUpdateParams struct {
 	Quiet      scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
-// StalledUpdateScenario is stalled-update.
+// StalledUpdateScenario updates a Deployment to pods that never become ready. The update stops at
+// predictable sizes, exceeds its progress deadline, is not rolled back automatically, and recovers
+// after `kubectl rollout undo`.
 type StalledUpdateScenario struct{}
 
 var (

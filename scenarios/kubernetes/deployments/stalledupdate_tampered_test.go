@@ -42,7 +42,7 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		"it rolls back by itself": {func(tp *enginetest.Tape) {
 			at := tp.StepBegin(deployments.StepNoRollback)
 			i := tp.Insert(at, tp.Find(workload.ReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
-			tp.Facts[i].T++ // after the begin of the step
+			tp.Facts[i].T++ // after the start of the step
 			tp.Set(i, 10, "spec", "replicas")
 		}, "no-rollback"},
 		"a revision number is used twice": {func(tp *enginetest.Tape) {

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// versions has one release of each group of texts, and one that no group covers.
+// versions has one release for each set of refusal messages, and one that the model does not cover.
 var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
 func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction {
@@ -31,7 +31,7 @@ func params(change func(*eviction.Params)) *eviction.Params {
 	return p
 }
 
-// spread is every combination that the scenario accepts, at few sizes.
+// forEachCase calls yield for every valid parameter combination, at a few replica counts.
 func spread(t testing.TB, yield func(name string, p *eviction.Params, version string)) {
 	t.Helper()
 	limits := []deployment.IntOrPercent{deployment.Int(0), deployment.Int(2), deployment.Percent(50)}
@@ -94,7 +94,7 @@ func predicted(t testing.TB, p *eviction.Params, id string) string {
 	return "no claim"
 }
 
-// What operators ask, in the words of the answer key.
+// TestPredictions checks the predictions for common configurations.
 func TestAnswerKey(t *testing.T) {
 	t.Parallel()
 	one := func(change func(*eviction.Params)) *eviction.Params {
@@ -130,8 +130,8 @@ func TestAnswerKey(t *testing.T) {
 	}
 }
 
-// TestGuardsTakeTheDrillsLimits: without them they are 0. Where all pods are asked
-// for at once and new ones become ready, nobody can say that there is a gap.
+// Guard limits default to 0. If evictions run in parallel and new pods become ready, the outage is
+// not predictable.
 func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	t.Parallel()
 	onDrain := func(change func(*eviction.Params)) *eviction.Params {
@@ -143,7 +143,7 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	for name, c := range map[string]struct {
 		params *eviction.Params
 		limits map[string]float64
-		want   string // of each guard: limit, expected
+		want   string // id, limit and expected value of each guard
 	}{
 		"evictions":              {params(func(*eviction.Params) {}), nil, "gap 0 0"},
 		"a drill's limit":        {params(func(*eviction.Params) {}), map[string]float64{workload.Gap: 1}, "gap 1 0"},

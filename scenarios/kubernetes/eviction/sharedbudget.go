@@ -19,14 +19,15 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// SharedBudgetParams are the scenario's parameters.
+// SharedBudgetParams holds the parameters of the shared-budget scenario.
 type SharedBudgetParams struct {
 	Sets         int `json:"sets" min:"1" max:"10" doc:"StatefulSets whose pods the budget selects"`
 	Replicas     int `json:"replicas" min:"1" max:"10" doc:"replicas of each"`
 	MinAvailable int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the budget"`
 }
 
-// SharedBudgetScenario is shared-budget.
+// SharedBudgetScenario updates several StatefulSets that share one PodDisruptionBudget at the same
+// time, and requests an eviction during the update.
 type SharedBudgetScenario struct{}
 
 func (SharedBudgetScenario) Name() string { return "shared-budget" }
@@ -58,10 +59,10 @@ func (SharedBudgetScenario) Expected(params any) time.Duration {
 
 func (p *SharedBudgetParams) pods() int { return p.Sets * p.Replicas }
 
-// StepEvictDuringUpdate comes while the first new pod of each set runs and is not ready.
+// StepEvictDuringUpdate runs while the first new pod of each StatefulSet is running but not ready.
 const StepEvictDuringUpdate = "evict a pod"
 
-// sharedBudgetScript is a run under way.
+// sharedBudgetScript holds the state of one run of the shared-budget script.
 type sharedBudgetScript struct {
 	*SharedBudgetParams
 	*driver.Stage

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Recordings of real runs, by what they are about.
+// Recordings of real runs.
 const (
 	oneOfThree      = "testdata/v1.37.2/one-of-three"
 	mustBeAvailable = "testdata/v1.37.2/must-be-available"
@@ -41,7 +41,7 @@ func TestRealRunsKeepEveryClaim(t *testing.T) {
 	}
 }
 
-// answer returns the nth eviction of a tape.
+// nthEviction returns the nth eviction call in a recording.
 func answer(t *testing.T, tape *enginetest.Tape, nth int) *recording.Call {
 	t.Helper()
 	for i := range tape.Facts {
@@ -65,7 +65,7 @@ func allows(n int) func(*recording.Object, *series.View) bool {
 
 func ready(_ *recording.Object, v *series.View) bool { return v.Is("Ready", "True") }
 
-// remove deletes a ready pod in the store when the step begins.
+// deleteReadyPod inserts the deletion of a ready pod at the start of a step.
 func remove(tape *enginetest.Tape, step string) {
 	pod := tape.Find(workload.Pods, 0, ready)
 	tape.Insert(tape.StepBegin(step), pod, func(o *recording.Object) {
@@ -183,8 +183,8 @@ func TestAlteredRecordingsBreakTheClaim(t *testing.T) {
 	}
 }
 
-// TestNewPodsPayForGrants: where answers are so late that new pods are ready before, fewer
-// are refused than a budget refuses at once.
+// If responses are so slow that new pods become ready first, fewer evictions are refused than
+// predicted.
 func TestNewPodsPayForGrants(t *testing.T) {
 	t.Parallel()
 	tape := enginetest.Load(t, "testdata/v1.34.2/kubectl-drain-of-30")
@@ -210,8 +210,8 @@ func TestNewPodsPayForGrants(t *testing.T) {
 	}
 }
 
-// TestGuards: a gap and pods that are left on the node break the guards, as the
-// model says of these cells, and a drill's own limits decide instead.
+// TestGuards checks that an outage and pods left on the node break the guards as predicted, unless
+// the drill raises the limits.
 func TestGuards(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -246,7 +246,7 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-// TestWhatWasSeen: a path that was allowed says what it was.
+// TestObservedValues checks the text that passing claims report as observed.
 func TestWhatWasSeen(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]map[string]string{
@@ -267,7 +267,7 @@ func TestWhatWasSeen(t *testing.T) {
 	}
 }
 
-// A controller that says nothing when it is asked afterwards proves nothing.
+// A quiet period proves nothing if the controller fails the liveness check afterwards.
 func TestADisruptionControllerThatDiedProvesNothing(t *testing.T) {
 	t.Parallel()
 	tape := enginetest.Load(t, mustBeAvailable)

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// restarted is v1.33.4 to v1.34.0, which replaces the pods of StatefulSets.
+// restarted is a recording of an upgrade from v1.33.4 to v1.34.0, which restarts StatefulSet pods.
 const restarted = "../../../results/baselines/kubernetes-upgrade/1.33.4-to-1.34.0-1"
 
 func TestRealRecordingsPass(t *testing.T) {
@@ -56,7 +56,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// A controller manager that stands still touches nothing, and proves nothing.
+// A stalled controller manager changes nothing, so the result must be inconclusive.
 func TestAPartWithoutASignOfLifeProvesNothing(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)

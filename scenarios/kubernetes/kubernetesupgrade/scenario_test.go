@@ -13,7 +13,7 @@ func TestAControlPlaneGoesUpByOneMinorVersionAtATime(t *testing.T) {
 		from    string
 		through []string
 		to      string
-		want    string // empty: it is taken
+		want    string // expected error; empty if valid
 	}{
 		"one minor version":      {"v1.33.4", nil, "v1.34.0", ""},
 		"a patch":                {"v1.34.0", nil, "v1.34.3", ""},

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
 )
 
-// versions has one release of each group of the model, and one that no group covers.
+// versions has one release from each version group of the model, and one that no group covers.
 var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
-// params are the defaults, changed.
+// params returns the default parameters with change applied.
 func params(change func(*revisions.Params)) *revisions.Params {
 	p := revisions.Scenario{}.Defaults().(*revisions.Params)
 	if change != nil {
@@ -30,7 +30,7 @@ func check(p *revisions.Params) error {
 	return revisions.Scenario{}.Check(p, nil)
 }
 
-// spread is the scenario with parameters that reach all branches of its prediction.
+// forEachCase calls yield with parameters that cover all branches of the prediction.
 func spread(yield func(name, version string, p *revisions.Params)) {
 	for _, version := range versions {
 		for _, act := range []string{revisions.Undo, revisions.UndoTo, revisions.Adopt, revisions.Delete} {
@@ -85,7 +85,8 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	})
 }
 
-// TestWhatUndoDoesToTheList: the numbers by limit, and kubectl's answer.
+// TestUndoRevisionNumbers checks the revision numbers for each history limit, and kubectl's
+// message.
 func TestWhatUndoDoesToTheList(t *testing.T) {
 	t.Parallel()
 	const kept, removed = "kept", "removed"

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Recordings of real clusters in testdata.
+// Names of the recordings in testdata, made on real clusters.
 const (
 	limit0     = "v1.37.2-undo-with-limit-0"
 	limit1     = "v1.37.2-undo-with-limit-1"
@@ -34,7 +34,7 @@ func load(t testing.TB, name string) *tape {
 	return &tape{enginetest.Load(t, filepath.Join("testdata", name)), t}
 }
 
-// TestRealRecordingsPass: what was recorded is what is predicted, claim by claim.
+// TestRealRecordingsPass checks that every claim holds for the unmodified recordings.
 func TestRealRecordingsPass(t *testing.T) {
 	dirs, err := filepath.Glob("testdata/v*")
 	if err != nil || len(dirs) == 0 {
@@ -56,8 +56,8 @@ func TestRealRecordingsPass(t *testing.T) {
 	}
 }
 
-// TestAlteredRecordingsBreakTheirClaims: a claim that no alteration breaks would
-// claim nothing.
+// TestTamperedRecordingsBreakClaims checks that each claim can fail. A claim that cannot would test
+// nothing.
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	for name, c := range map[string]struct {
 		recording string
@@ -125,7 +125,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// TestWhatWasSeen: a path that was allowed says what it was.
+// TestObservedValues checks the text that passing claims report as observed.
 func TestWhatWasSeen(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
@@ -147,8 +147,7 @@ func TestWhatWasSeen(t *testing.T) {
 	}
 }
 
-// TestSilenceWithoutALifeProvesNothing: a controller that does not answer
-// afterwards has not been quiet.
+// A quiet period proves nothing if the controller fails the liveness check afterwards.
 func TestSilenceWithoutALifeProvesNothing(t *testing.T) {
 	t.Parallel()
 	tp := load(t, limit10)
@@ -162,7 +161,7 @@ func TestSilenceWithoutALifeProvesNothing(t *testing.T) {
 	}
 }
 
-// tape is a recording with the alterations of this scenario.
+// editableRecording adds this scenario's tampering methods to a recording.
 type tape struct {
 	*enginetest.Tape
 	t testing.TB
@@ -176,7 +175,7 @@ func (tp *tape) view(i int) *series.View {
 	return v
 }
 
-// indexes are those of the facts about objects of a resource that match.
+// indexes returns the indexes of the events about matching objects of a resource.
 func (tp *tape) indexes(resource string, match func(*series.View) bool) []int {
 	var out []int
 	for i := range tp.Facts {
@@ -187,7 +186,7 @@ func (tp *tape) indexes(resource string, match func(*series.View) bool) []int {
 	return out
 }
 
-// each does something to such facts. There must be some.
+// each calls do for each matching event. At least one must match.
 func (tp *tape) each(resource string, match func(*series.View) bool, do func(i int)) {
 	tp.t.Helper()
 	found := tp.indexes(resource, match)
@@ -199,7 +198,7 @@ func (tp *tape) each(resource string, match func(*series.View) bool, do func(i i
 	}
 }
 
-// dropWhere leaves facts out.
+// dropWhere removes the matching events.
 func (tp *tape) dropWhere(resource string, match func(*recording.Object, *series.View) bool) {
 	tp.t.Helper()
 	found := tp.indexes(resource, func(*series.View) bool { return true })
@@ -218,12 +217,13 @@ func of(version string) func(*series.View) bool {
 	return func(v *series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
 }
 
-// role are pods of a role, "" those that the ReplicaSet created and that were left alone.
+// role matches the pods with a role. The empty role matches unmodified pods that the ReplicaSet
+// created.
 func role(name string) func(*series.View) bool {
 	return func(v *series.View) bool { return v.Metadata.Labels[revisions.RoleLabel] == name }
 }
 
-// lastBefore is the last of such facts before a step.
+// lastBefore returns the index of the last matching event before a step.
 func (tp *tape) lastBefore(resource, step string, match func(*series.View) bool) int {
 	tp.t.Helper()
 	last, end := -1, tp.StepBegin(step)
@@ -238,7 +238,7 @@ func (tp *tape) lastBefore(resource, step string, match func(*series.View) bool)
 	return last
 }
 
-// deleteAt deletes an object at the begin of a step.
+// deleteAt inserts an object's deletion at the start of a step.
 func (tp *tape) deleteAt(step string, i int) {
 	at := tp.StepBegin(step)
 	rv := tp.newest(at)
@@ -246,7 +246,7 @@ func (tp *tape) deleteAt(step string, i int) {
 	tp.Facts[n].T++ // inside the step
 }
 
-// newest is the newest version of the store that was received before a fact.
+// newest returns the highest resourceVersion received before an event.
 func (tp *tape) newest(before int) uint64 {
 	rv := uint64(0)
 	for i := range before {
@@ -279,7 +279,7 @@ func (tp *tape) deploymentNumber(from, to string) {
 	})
 }
 
-// deploymentLater gives the Deployment a number in the quiet time.
+// changeRevisionInQuietPeriod changes the Deployment's revision during the quiet period.
 func (tp *tape) deploymentLater(number string) {
 	i := tp.lastBefore(workload.Deployments, workload.StepQuiet, func(*series.View) bool { return true })
 	at := tp.StepBegin(workload.StepQuiet)
@@ -289,19 +289,19 @@ func (tp *tape) deploymentLater(number string) {
 	tp.Facts[n].T++
 }
 
-// remove deletes the ReplicaSet of a version at the begin of a step.
+// remove deletes a version's ReplicaSet at the start of a step.
 func (tp *tape) remove(version, step string) {
 	tp.deleteAt(step, tp.lastBefore(workload.ReplicaSets, step, of(version)))
 }
 
-// keep leaves the deletion of the ReplicaSet of a version out.
+// keep drops the deletion of a version's ReplicaSet.
 func (tp *tape) keep(version string) {
 	tp.dropWhere(workload.ReplicaSets, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
 
-// removeEarly deletes the ReplicaSet of a version at the begin of a step instead of later.
+// removeEarly moves the deletion of a version's ReplicaSet to the start of a step.
 func (tp *tape) removeEarly(version, step string) {
 	tp.keep(version)
 	tp.remove(version, step)
@@ -324,14 +324,14 @@ func (tp *tape) resize(version string, to int) {
 	tp.Set(found[len(found)-1], to, "spec", "replicas")
 }
 
-// vanish deletes a pod of the role at the begin of a step.
+// deletePod deletes a pod with the given role at the start of a step.
 func (tp *tape) vanish(name, step string) {
 	tp.deleteAt(step, tp.lastBefore(workload.Pods, step, func(v *series.View) bool {
 		return role(name)(v) && v.Metadata.DeletionTimestamp == "" && tp.lives(v.Metadata.Name, step)
 	}))
 }
 
-// lives says whether the pod of that name was not deleted before a step.
+// existsAt reports whether the named pod still exists when a step starts.
 func (tp *tape) lives(name, step string) bool {
 	end := tp.StepBegin(step)
 	for _, i := range tp.indexes(workload.Pods, func(v *series.View) bool { return v.Metadata.Name == name }) {
@@ -362,14 +362,14 @@ func (tp *tape) unready(name string) {
 	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, []any{}, "status", "conditions") })
 }
 
-// survive leaves the end of a pod out.
+// keepPod drops a pod's deletion.
 func (tp *tape) survive(name string) {
 	tp.dropWhere(workload.Pods, func(o *recording.Object, v *series.View) bool {
 		return role(name)(v) && (o.Change == recording.Deleted || v.Metadata.DeletionTimestamp != "")
 	})
 }
 
-// count makes the ReplicaSet count so many pods from the begin of a step on.
+// setStatusReplicas sets the ReplicaSet's status.replicas from the start of a step onward.
 func (tp *tape) count(step string, n int) {
 	i := tp.lastBefore(workload.ReplicaSets, step, of(workload.V1))
 	at := tp.StepBegin(step)
@@ -377,7 +377,7 @@ func (tp *tape) count(step string, n int) {
 	tp.Set(tp.Insert(at, i, func(o *recording.Object) { o.RV = rv }), n, "status", "replicas")
 }
 
-// withoutReplacement leaves the pod out that came for the released one.
+// withoutReplacement drops the pod that replaced the released one.
 func (tp *tape) withoutReplacement() {
 	step := tp.StepBegin(revisions.StepRelease)
 	known := map[string]bool{}
@@ -389,14 +389,15 @@ func (tp *tape) withoutReplacement() {
 	tp.dropWhere(workload.Pods, func(o *recording.Object, _ *series.View) bool { return !known[o.Name] })
 }
 
-// deletion is the index of the deletion of the ReplicaSet of a version.
+// deletion returns the index of the event that deletes a version's ReplicaSet.
 func (tp *tape) deletion(version string) int {
 	return tp.Find(workload.ReplicaSets, 0, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
 
-// vanishBefore gives a pod's deletion the version before that of its ReplicaSet.
+// deletePodBeforeReplicaSet gives a pod's deletion a lower resourceVersion than its ReplicaSet's
+// deletion.
 func (tp *tape) vanishBefore(version string) {
 	rv := tp.Facts[tp.deletion(version)].Object.RV
 	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
@@ -405,14 +406,15 @@ func (tp *tape) vanishBefore(version string) {
 	tp.Facts[i].Object.RV = rv - 1
 }
 
-// outlive leaves the deletion of a pod out.
+// dropPodDeletion drops the deletion of one pod.
 func (tp *tape) outlive() {
 	tp.Drop(tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == workload.V2
 	}))
 }
 
-// outliveFor gives a pod's deletion a version after that of its ReplicaSet.
+// deletePodAfterReplicaSet gives a pod's deletion a higher resourceVersion than its ReplicaSet's
+// deletion.
 func (tp *tape) outliveFor(version string) {
 	rv := tp.Facts[tp.deletion(version)].Object.RV
 	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
@@ -421,7 +423,8 @@ func (tp *tape) outliveFor(version string) {
 	tp.Facts[i].Object.RV = rv + 1
 }
 
-// deploymentFirst gives the Deployment's deletion a version before that of a ReplicaSet.
+// deleteDeploymentFirst gives the Deployment's deletion a lower resourceVersion than a ReplicaSet's
+// deletion.
 func (tp *tape) deploymentFirst() {
 	rv := tp.Facts[tp.deletion(workload.V2)].Object.RV
 	i := tp.Find(workload.Deployments, 0, func(o *recording.Object, _ *series.View) bool { return o.Change == recording.Deleted })
@@ -437,10 +440,10 @@ func (tp *tape) unhold(resource string) {
 	})
 }
 
-// anotherPod adds a pod while the owners go.
+// addPodDuringDeletion adds a pod while its owners are being deleted.
 func (tp *tape) anotherPod() { tp.addPod(revisions.StepDelete) }
 
-// podLater adds one after the Deployment was created again.
+// addPodAfterRecreation adds a pod after the Deployment was created again.
 func (tp *tape) podLater() { tp.addPod(workload.StepAsk) }
 
 func (tp *tape) addPod(step string) {
@@ -459,7 +462,7 @@ func (tp *tape) ownSets() {
 	})
 }
 
-// refuse leaves the ReplicaSets without an owner after the Deployment was created again.
+// keepOrphaned leaves the ReplicaSets without an owner after the Deployment was created again.
 func (tp *tape) refuse() {
 	step := tp.StepBegin(workload.StepAsk)
 	tp.each(workload.ReplicaSets, func(*series.View) bool { return true }, func(i int) {

@@ -50,7 +50,8 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 	}
 }
 
-// Scripts that lead to the same form are left out: playing them all finds no more, nor sooner.
+// The search skips scripts that lead to a known state. Trying all scripts must find no other faults
+// and no shorter scripts.
 func TestLeavingScriptsOutLosesNothing(t *testing.T) {
 	t.Parallel()
 	moves := 3

@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// The recordings below testdata are of the cells of drills/statefulsets.yaml, on
-// v1.37.2 where their name does not say otherwise.
+// The recordings in testdata come from the cells of drills/statefulsets.yaml. They are of v1.37.2
+// unless their name has another version.
 var recorded = []string{
 	"ordered", "max-unavailable", "parallel-max-unavailable", "lingering", "nothing-moves", "raised", "no-pods", "stuck", "stuck-parallel",
 	"v1.34.2-max-unavailable", "v1.34.2-stuck", "v1.34.2-stuck-parallel",
@@ -40,10 +40,10 @@ func TestRealRecordingsPass(t *testing.T) {
 	}
 }
 
-// tape is a recording with what the tests below do to StatefulSets in it.
+// editableRecording adds methods that tamper with the StatefulSet and its pods to a recording.
 type tape struct{ *enginetest.Tape }
 
-// facts are the indices of the facts about a pod from a step on.
+// podEvents returns the indexes of the events about a pod, from a step onward.
 func (tp tape) facts(ordinal int, step string) []int {
 	var out []int
 	for i := tp.StepBegin(step); i < len(tp.Facts); i++ {
@@ -54,7 +54,7 @@ func (tp tape) facts(ordinal int, step string) []int {
 	return out
 }
 
-// before is the last fact about a pod before another fact.
+// before returns the index of the last event about a pod before another event.
 func (tp tape) before(ordinal, fact int) int {
 	for i := fact; i >= 0; i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
@@ -64,27 +64,28 @@ func (tp tape) before(ordinal, fact int) int {
 	panic("the pod was never there")
 }
 
-// gone is the nth fact, from 0, that says that a pod is gone.
+// gone returns the index of a pod's nth deletion, counted from 0.
 func (tp tape) gone(ordinal, nth int) int {
 	return tp.Find(workload.Pods, nth, func(o *recording.Object, _ *series.View) bool {
 		return o.Name == workload.PodName(ordinal) && o.Change == recording.Deleted
 	})
 }
 
-// lose deletes a pod right after a fact.
+// deletePod inserts a pod's deletion right after an event.
 func (tp tape) lose(ordinal, after int) {
 	tp.Insert(after, tp.before(ordinal, after), func(o *recording.Object) { o.Change = recording.Deleted })
 }
 
-// blink deletes a pod right after a fact and brings it back as it was.
+// deleteAndRestorePod inserts a pod's deletion right after an event and then restores the pod
+// unchanged.
 func (tp tape) blink(ordinal, after int) {
 	was := tp.before(ordinal, after)
 	at := tp.Insert(after, was, func(o *recording.Object) { o.Change = recording.Deleted })
 	tp.Insert(at, was, func(o *recording.Object) { o.Change = recording.Added })
 }
 
-// last is the index of the last fact about the StatefulSet before a step, at
-// whose end all of its windows that matter end.
+// last returns the index of the last event about the StatefulSet before a step, which is where the
+// relevant windows end.
 func (tp tape) last(step string) int {
 	end := tp.StepBegin(step)
 	for i := end; i >= 0; i-- {
@@ -95,10 +96,10 @@ func (tp tape) last(step string) int {
 	panic("the set was never there")
 }
 
-// status changes a field of the StatefulSet's status in the last fact before a step.
+// status changes a field of the StatefulSet's status in the last event before a step.
 func (tp tape) status(step, field string, value any) { tp.Set(tp.last(step), value, "status", field) }
 
-// view is the object of a fact.
+// view decodes the object of an event.
 func (tp tape) view(i int) series.View {
 	var v series.View
 	if err := json.Unmarshal(tp.Facts[i].Object.Body, &v); err != nil {
@@ -107,7 +108,7 @@ func (tp tape) view(i int) series.View {
 	return v
 }
 
-// swap gives two pods each other's name.
+// swap exchanges the names of two pods.
 func (tp tape) swap(a, b int) {
 	names := map[string]string{workload.PodName(a): workload.PodName(b), workload.PodName(b): workload.PodName(a)}
 	for i, f := range tp.Facts {
@@ -118,7 +119,7 @@ func (tp tape) swap(a, b int) {
 	}
 }
 
-// on makes the recording one of another version of Kubernetes.
+// setKubernetesVersion changes the Kubernetes version in the recording's header.
 func (tp tape) on(version string) {
 	for i, c := range tp.Header.Components {
 		if c.Name == "kubernetes" {
@@ -127,7 +128,7 @@ func (tp tape) on(version string) {
 	}
 }
 
-// version gives all pods of an ordinal from a fact on another version.
+// setPodVersion changes the version of an ordinal's pods, from an event onward.
 func (tp tape) version(ordinal, from int, version string) {
 	for i := from; i < len(tp.Facts); i++ {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
@@ -142,8 +143,8 @@ const (
 	byHand   = statefulsetpartition.StepByHand
 )
 
-// TestAlteredRecordingsBreakTheirClaims: each alteration is something that a
-// controller could do wrong, and breaks the claims that are about it.
+// TestTamperedRecordingsBreakClaims simulates controller bugs and checks that each breaks the
+// relevant claims.
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	broken := map[string]bool{}
@@ -225,7 +226,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			}
 		})
 	}
-	for _, name := range recorded { // no claim that nothing can break
+	for _, name := range recorded { // every claim must be breakable
 		for _, r := range enginetest.Load(t, "testdata/"+name).Verdict().Claims {
 			if !broken[r.ID] && !strings.HasPrefix(r.ID, "ordinal-") {
 				t.Errorf("no alteration breaks the claim %s of %s", r.ID, name)
@@ -234,8 +235,8 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// TestTheGuard: more than one pod down at once is broken, as the model says of
-// these cells, and a drill's own limit decides instead.
+// TestUnreadyGuard checks that more than one unready pod breaks the guard as predicted, unless the
+// drill raises the limit.
 func TestTheGuard(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -265,7 +266,7 @@ func TestTheGuard(t *testing.T) {
 	}
 }
 
-// TestWhatWasSeen: a path that was allowed says what it was.
+// TestObservedValues checks the text that passing claims report as observed.
 func TestWhatWasSeen(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
@@ -288,8 +289,7 @@ func TestWhatWasSeen(t *testing.T) {
 	}
 }
 
-// TestAControllerThatDoesNotAnswer: without a sign of life afterwards the quiet
-// proves nothing.
+// A quiet period proves nothing if the controller fails the liveness check afterwards.
 func TestAControllerThatDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	tp := tape{enginetest.Load(t, "testdata/ordered")}

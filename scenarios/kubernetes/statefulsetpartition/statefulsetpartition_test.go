@@ -15,11 +15,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// versions has one release of each group that the model tells apart, and one that
-// no group covers.
+// versions has one release from each version group of the model, and one that no group covers.
 var versions = []string{"v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.99.0"}
 
-// spread is the scenario with parameters that reach all branches of its prediction.
+// forEachCase calls yield with parameters that cover all branches of the prediction.
 func spread(t *testing.T, yield func(name string, p *Params, in scenario.Input)) {
 	t.Helper()
 	n := 0
@@ -84,7 +83,7 @@ func TestEveryClaimHasItsBasis(t *testing.T) {
 	})
 }
 
-// predicted are what some claims predict, in the order asked for.
+// predicted returns the predicted values of the claims with the given ids, in that order.
 func predicted(t *testing.T, p judge.Prediction, ids ...string) []string {
 	t.Helper()
 	var out []string
@@ -98,8 +97,8 @@ func predicted(t *testing.T, p judge.Prediction, ids ...string) []string {
 	return out
 }
 
-// TestVersionsDiffer: maxUnavailable is dropped by v1.34 and counts in v1.37; and
-// where a Parallel set is stuck, each group does something else.
+// TestVersionsDiffer checks that v1.34 drops maxUnavailable and v1.37 honours it, and that the
+// version groups handle a stuck Parallel StatefulSet differently.
 func TestVersionsDiffer(t *testing.T) {
 	t.Parallel()
 	two := Scenario{}.Defaults().(*Params)
@@ -108,7 +107,8 @@ func TestVersionsDiffer(t *testing.T) {
 	stuck.Policy, stuck.Partition, stuck.Stuck = string(statefulset.Parallel), 0, 2
 	for version, want := range map[string][]string{
 		"v1.34.2": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
-		"v1.35.0": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"}, // by hand
+		// includes a manual deletion
+		"v1.35.0": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
 		"v1.36.0": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
 		"v1.37.2": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
 	} {
@@ -121,8 +121,8 @@ func TestVersionsDiffer(t *testing.T) {
 	}
 }
 
-// TestBothGatesMustBeOn: the API server stores maxUnavailable, and the controller
-// manager, which may be older, heeds it. Where it is lost, a note says so.
+// maxUnavailable works only if the API server stores it and the controller manager, which may be
+// older, honours it. Otherwise the prediction must have a note.
 func TestBothGatesMustBeOn(t *testing.T) {
 	t.Parallel()
 	p := Scenario{}.Defaults().(*Params)
@@ -145,8 +145,8 @@ func TestBothGatesMustBeOn(t *testing.T) {
 	}
 }
 
-// TestTheGuardTakesTheDrillsLimit: without one it is 1. What may be down at once
-// is expected, but for pods that may be back too soon to tell.
+// The guard's limit defaults to 1. Its expected value is the number of pods that may be down at
+// once, unless pods start too fast to predict that.
 func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -195,9 +195,9 @@ func TestParametersThatCannotBeUsedAreRefused(t *testing.T) {
 	}
 }
 
-// TestOneOrderOnly draws in which order pods go and become ready. The order of
-// deletions, the revisions of each ordinal, the end, and the least that were ready
-// are those of the prediction.
+// TestPredictionIsIndependentOfPodTiming terminates and readies pods in random order. The deletion
+// order, each ordinal's revisions, the final state and the minimum number of ready pods must match
+// the prediction.
 func TestOneOrderOnly(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -233,8 +233,8 @@ func TestOneOrderOnly(t *testing.T) {
 	})
 }
 
-// anyOrder lets pods go and become ready in any order, each after any number of
-// passes of the controller.
+// anyOrder terminates and readies pods in random order, with a random number of reconciles in
+// between.
 func anyOrder(t *rapid.T, w *statefulset.World, stuck func(int, string) bool) {
 	for {
 		acted := w.Reconcile()
@@ -255,7 +255,7 @@ func anyOrder(t *rapid.T, w *statefulset.World, stuck func(int, string) bool) {
 	}
 }
 
-// waiting are the pods that have still to go or to become ready.
+// waiting returns the events that are still due: pods that must terminate or become ready.
 func waiting(w *statefulset.World, stuck func(int, string) bool) []statefulset.Event {
 	var out []statefulset.Event
 	for i := range w.Set().Spec.Replicas {
@@ -269,7 +269,7 @@ func waiting(w *statefulset.World, stuck func(int, string) bool) []statefulset.E
 	return out
 }
 
-// TestStatesOfPods: what a state says is what comes out of it again as events.
+// TestPodStateEvents checks that changes of a pod's state are converted to the right model events.
 func TestStatesOfPods(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ from, to, want string }{
@@ -280,7 +280,7 @@ func TestStatesOfPods(t *testing.T) {
 		{"v1", "v1-", "[terminating 3]"},
 		{"v1-", workload.NoPod, "[gone 3]"},
 		{"v1", workload.NoPod, "[gone 3]"},
-		{"v1", "v2?", "[gone 3 add 3 at v2]"}, // the deletion between was not seen
+		{"v1", "v2?", "[gone 3 add 3 at v2]"}, // the watch missed the deletion
 		{"v1", "v1!", "[failed 3]"},
 		{"v2?", "v2? by hand", "[]"},
 		{"v2? by hand", "v2- by hand", "[terminating 3 by hand]"},

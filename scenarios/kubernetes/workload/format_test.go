@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// said is a check that predicts and observes the same text.
+// constantCheck is a check that predicts and observes the same text.
 type said struct {
 	judge.Check
 	text   string

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// people keeps manifests in shapes that people have.
+// sampleManifests contains manifests in forms that users commonly write.
 const people = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: bare}

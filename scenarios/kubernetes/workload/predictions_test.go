@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 )
 
-// TestAnswerKeysOfDeployments: over parameters that reach all branches of the
-// predictions, and all groups of the model.
+// TestDeploymentPredictionsAreWellFormed covers all branches of the predictions and all version
+// groups of the model.
 func TestAnswerKeysOfDeployments(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

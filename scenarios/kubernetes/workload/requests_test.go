@@ -11,8 +11,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// TestCostOfAnUpdate: at 100 requests a second that take 20 ms, and pods that
-// start up in 2 s.
+// TestPredictLoss assumes 100 requests per second that take 20 ms each, and pods that start in 2 s.
 func TestCostOfAnUpdate(t *testing.T) {
 	t.Parallel()
 	type deploy = workload.Deployment
@@ -21,7 +20,7 @@ func TestCostOfAnUpdate(t *testing.T) {
 	noSurge := func(d *deploy) { d.MaxSurge, d.MaxUnavailable = deployment.Int(0), deployment.Int(1) }
 	for name, c := range map[string]struct {
 		change      func(d *deploy, s *serve)
-		startup     time.Duration // 2 s if 0
+		startup     time.Duration // defaults to 2 s
 		least, most int64
 		outage      time.Duration
 		because     string
