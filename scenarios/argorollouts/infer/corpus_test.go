@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// retold judges the recording of a run as if somebody else had done all of it, on a
-// cluster that nobody scripts.
+// judgeAsObserved infers a script from a run's recording and judges it as if Reckon had only
+// watched the cluster.
 func retold(t testing.TB, dir string) (*infer.Story, report.Run, error) {
 	t.Helper()
 	tape := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).File(engine.RecordingFile)) }
@@ -54,7 +54,7 @@ func retold(t testing.TB, dir string) (*infer.Story, report.Run, error) {
 	return story, run, err
 }
 
-// did are the moves of some cells, from their scripts.
+// expectedScripts maps cell names to the script that must be inferred.
 var did = map[string]string{
 	"canary-abort-abort": "update, abort",
 	"canary-abort-issue-3774-abort-and-retry-and-abort":             "update, abort, until 0, retry, abort",
@@ -77,18 +77,18 @@ func script(s rollout.Script) string {
 	return strings.Join(out, ", ")
 }
 
-// release is that of the controller in a cell's directory, and the repetition.
+// releaseSuffix matches the controller release and the repetition number in a run's directory name.
 var release = regexp.MustCompile(`-argo-rollouts-v[0-9.]+|-[0-9]$`)
 
-// beyond are recordings that cannot be told, with the reason.
+// unsupportedRecordings maps the recordings whose script cannot be inferred to the reason.
 var beyond = map[string]string{
 	"canary-promote-aborted-argo-rollouts-":              "without managedFields a skipped step looks like one that is done",
 	"canary-routing-two-VirtualServices-and-an-edit-":    "without managedFields nobody can tell who wrote the weight",
 	"canary-routing-4055-with-a-managed-route-argo-roll": "the model does not know which route has the weight",
 }
 
-// TestWhatAScriptDidIsReadOffItsObjects: recordings of scripts whose moves are known. None
-// of them deviates from the model, so no claim may break.
+// TestScriptIsInferredFromRecording uses recordings whose moves are known. None of them deviates
+// from the model, so every claim must hold.
 func TestWhatAScriptDidIsReadOffItsObjects(t *testing.T) {
 	t.Parallel()
 	all, err := filepath.Glob("../../../results/baselines/rollouts-catalogue-*/*")

@@ -12,15 +12,15 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// change is what one writer makes of an object: fields by their path, and who has them then.
+// change is one write to an object: new values by field path, and the field manager.
 type change struct {
 	resource, name string
 	set            map[string]any
 	by             string
 }
 
-// live gives states of a Rollout with three steps, and of its VirtualService, as changes
-// make them.
+// detectorAfter returns a detector that has observed a three-step Rollout, its VirtualService, and
+// the given changes.
 func live(t *testing.T, changes ...change) *infer.Reader {
 	t.Helper()
 	const ro = `{"metadata":{"name":"checkout","namespace":"shop","generation":2},"spec":{"replicas":4,"template":{},"strategy":{"canary":{

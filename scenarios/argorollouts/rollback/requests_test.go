@@ -13,14 +13,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Recordings of real pods that real requests were sent to, on kind.
+// Recordings made on kind with real pods and real requests.
 const (
 	incident    = "testdata/requests/incident"     // [5, pause, 100]
 	fivePercent = "testdata/requests/five-percent" // [5, pause]
 )
 
-// weights are the facts about the weight that istiod delivered to a target of the
-// route that the controller writes.
+// deliveredWeightRecords returns the indices of the records with the weight that istiod delivered
+// for one destination of the Rollout's route.
 func weights(tp *enginetest.Tape, target string) []int {
 	var out []int
 	for i, f := range tp.Facts {
@@ -31,9 +31,9 @@ func weights(tp *enginetest.Tape, target string) []int {
 	return out
 }
 
-// ramp are the intervals of the client while the pods of v1 become ready: those
-// before istiod delivered a weight for them, and those that a second later were
-// under way.
+// rampIntervals returns the client's traffic records from while the v1 pods become ready. before
+// holds those that precede istiod's first weight for v1, and after those that start over a second
+// later.
 func ramp(tp *enginetest.Tape) (before, after []int) {
 	at := tp.Facts[weights(tp, "drill-canary")[0]].Sample.AtNS
 	for _, i := range tp.During(rollouts.LegRamp, tp.Requests(driver.GRPC)) {
@@ -47,7 +47,7 @@ func ramp(tp *enginetest.Tape) (before, after []int) {
 	return before, after
 }
 
-// keepBack leaves out what istiod delivered while the pods became ready.
+// dropDeliveredWeights removes the weights that istiod delivered while the pods became ready.
 func keepBack(tp *enginetest.Tape) {
 	tp.DropAll(append(weights(tp, "drill-canary"), weights(tp, "drill-stable")[1:]...))
 }

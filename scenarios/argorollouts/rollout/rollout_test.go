@@ -17,10 +17,10 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// versions has one release of each group that the model tells apart.
+// versions lists one release from each group that the model distinguishes.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
-// cells reach all moves, and the branches of what is predicted of them.
+// cells lists parameter sets that cover the moves and the branches of their predictions.
 var cells = []string{
 	`{}`,
 	`{steps: [10, pause forever, 25, pause forever, 100], replicas: 12, script: [update, promote, {lose: {pods: 3, of: canary}}, abort, retry]}`,
@@ -43,7 +43,7 @@ var cells = []string{
 	`{steps: [50, pause forever, 100], script: [regain canary, roll back]}`,
 }
 
-// with is the scenario's defaults with some parameters changed, as a drill changes them.
+// paramsWith returns the scenario's defaults with the given YAML overrides.
 func with(t testing.TB, params string) any {
 	t.Helper()
 	out := rollout.Scenario{}.Defaults()
@@ -81,8 +81,8 @@ func TestEveryPredictionReadsDefinedSeriesOnlyAndHasItsBasis(t *testing.T) {
 	}
 }
 
-// TestAnswerKeysMatchTheirGoldenFile: what each script leads to, and the versions that
-// predict the same beside each other.
+// TestPredictionsMatchGoldenFile checks each script's prediction. Releases with the same prediction
+// are grouped.
 func TestAnswerKeysMatchTheirGoldenFile(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
@@ -104,7 +104,7 @@ func TestAnswerKeysMatchTheirGoldenFile(t *testing.T) {
 	golden.Check(t, "keys.golden", []byte(b.String()))
 }
 
-// text is what is predicted, without its basis.
+// text formats a prediction without its source references.
 func text(p judge.Prediction) string {
 	var b strings.Builder
 	for _, n := range p.Notes {
@@ -126,7 +126,7 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 	canary3 := &rollout.Pods{Pods: 3, Of: rollout.Canary}
 	for written, c := range map[string]struct {
 		want rollout.Move
-		as   string // "" for as it was
+		as   string // the expected encoding; "" means the same as the input
 	}{
 		`"update"`:                            {rollout.Move{Word: rollout.Update}, ""},
 		`"promote --full"`:                    {rollout.Move{Word: rollout.PromoteFull}, `"promote full"`},
@@ -241,8 +241,8 @@ func TestReleasesAreThoseOfTheScript(t *testing.T) {
 	}
 }
 
-// FuzzMove: whatever somebody writes is a move that is read again as it was written, or an
-// error of one line.
+// FuzzMove checks that any input either parses to a move that survives a round trip, or gives a
+// one-line error.
 func FuzzMove(f *testing.F) {
 	for _, text := range []string{`"update"`, `"lose 3 canary at once"`, `{"steps":[5,"pause"]}`, `{"lose":{"pods":3,"of":"canary"}}`, `"until 25%"`, `"wait 1h"`, `null`, `"scale to"`, `""`, `" at once"`} {
 		f.Add(text)
@@ -265,7 +265,8 @@ func FuzzMove(f *testing.F) {
 	})
 }
 
-// Without the second pause the update is over before a pod can be lost, which makes nothing safe.
+// Without the second pause the update finishes before a pod can be lost. That must not be suggested
+// as a way to make the drill safe.
 func TestNoHintIsSafeBecauseTheScriptIsInVain(t *testing.T) {
 	t.Parallel()
 	const script = `replicas: 12, script: [update, promote, lose 3 canary, abort, retry]`

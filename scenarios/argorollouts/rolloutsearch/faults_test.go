@@ -19,14 +19,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// versions has one release of each group that the model tells apart.
+// versions lists one release from each group that the model distinguishes.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
 func everything() map[string]float64 {
 	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.Nobody: runner.NobodyLimit, Stuck: 0, Opposite: 0}
 }
 
-// with is the scenario's defaults with some parameters changed, as a drill changes them.
+// paramsWith returns the scenario's defaults with the given YAML overrides.
 func with(t testing.TB, params string) *rollout.Params {
 	t.Helper()
 	out := rollout.Scenario{}.Defaults().(*rollout.Params)
@@ -45,7 +45,7 @@ func on(p *rollout.Params, version string, limits map[string]float64) *Rollout {
 	return &Rollout{Rules: rules, Spec: p.Model(), Limits: limits}
 }
 
-// specs are shapes of Rollouts; the last ones are of public reports.
+// specs lists the Rollouts to search. The last three come from upstream bug reports.
 var specs = []string{
 	`{}`, `{routing: subsets}`, `{routing: none, replicas: 4}`, `{replicas: 1}`, `{steps: [20, pause 30s, 60, pause 30s]}`,
 	`{rollbackWindow: 3}`,
@@ -53,7 +53,8 @@ var specs = []string{
 	`{dynamicStableScale: true, steps: [20, 50, 80, pause forever]}`,
 }
 
-// TestPublicFaultsAreFoundWhereTheyAre, with no hint but what goes wrong, and nowhere else.
+// TestUpstreamBugsAreFoundOnAffectedReleasesOnly gives the search no hint beyond the kinds of
+// violation to look for.
 func TestPublicFaultsAreFoundWhereTheyAre(t *testing.T) {
 	t.Parallel()
 	since19 := []string{"v1.9.2", "v1.10.1"}
@@ -97,8 +98,8 @@ func written(a Answer) string {
 	return b.String()
 }
 
-// TestWhatIsFoundMatchesItsGoldenFile: of each shape on the oldest and the newest release,
-// and what the last upgrades change.
+// TestFaultsMatchGoldenFile searches each spec on the oldest and the newest release, and compares
+// the releases of the last two upgrades.
 func TestWhatIsFoundMatchesItsGoldenFile(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
@@ -116,7 +117,8 @@ func TestWhatIsFoundMatchesItsGoldenFile(t *testing.T) {
 	golden.Check(t, "found.golden", []byte(b.String()))
 }
 
-// TestWhatIsFoundCanBeRun, and a run's guards say the same.
+// TestFoundScriptsAreValidAndPredictedUnsafe checks that the rollout scenario accepts each found
+// script and predicts the same guard violations.
 func TestWhatIsFoundCanBeRun(t *testing.T) {
 	t.Parallel()
 	for _, params := range specs {
@@ -144,7 +146,8 @@ func TestWhatIsFoundCanBeRun(t *testing.T) {
 	}
 }
 
-// TestNothingCanBeLeftOut of a script that was found.
+// TestFoundScriptsAreMinimal checks that removing any move from a found script removes its
+// violation.
 func TestNothingCanBeLeftOut(t *testing.T) {
 	t.Parallel()
 	r := on(with(t, specs[7]), "v1.9.2", everything())
@@ -159,8 +162,8 @@ func TestNothingCanBeLeftOut(t *testing.T) {
 	}
 }
 
-// TestGuardsAreThoseOfARun: where the script takes no pods and asks for no more of them, what
-// a search reads off the states is what the answer key reads off the trace.
+// TestSearchGuardValuesMatchPrediction checks that the search and the rollout scenario compute the
+// same guard values for scripts without pod losses or scaling.
 func TestGuardsAreThoseOfARun(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

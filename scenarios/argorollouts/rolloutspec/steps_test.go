@@ -75,7 +75,7 @@ func TestStepForms(t *testing.T) {
 	}
 }
 
-// Steps that a drill has nothing for keep their places, and change no weight.
+// Steps that a drill cannot run keep their index and leave the weight unchanged.
 func TestStepsThatArePassedAtOnce(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct{ played, notes string }{
@@ -113,7 +113,7 @@ func TestStepsSurviveJSON(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		// Over steps that are there already, as over a scenario's defaults.
+		// Decode over existing steps, as happens with a scenario's defaults.
 		got := rollback.DefaultParams().Steps
 		if err := json.Unmarshal(raw, &got); err != nil {
 			rt.Fatal(err)
@@ -145,7 +145,7 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 	}
 }
 
-// step draws a canary step that Rollouts accepts.
+// step generates a random valid canary step.
 func step(t *rapid.T) rolloutspec.Step {
 	weight := rapid.IntRange(0, 100).Draw(t, "weight")
 	pods := rapid.IntRange(0, 12).Draw(t, "pods")

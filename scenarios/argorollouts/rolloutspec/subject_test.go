@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// asked is what a scenario answers about a manifest: the parameters that it read, notes and
-// guards, or why it does not.
+// describePrediction returns the parameters, notes and guards that a scenario derives from a
+// manifest, or the error.
 func asked(name, manifest string) string {
 	p, err := plan.New(drills.ForScenario(name), plan.Overrides{Rollout: manifest})
 	if err != nil {
@@ -40,7 +40,8 @@ func asked(name, manifest string) string {
 	return b.String()
 }
 
-// TestManifestsAreAnsweredOrRefused: manifests in the shapes that people have.
+// TestManifestsArePredictedOrRejected runs realistic manifests, valid and invalid, through several
+// scenarios.
 func TestManifestsAreAnsweredOrRefused(t *testing.T) {
 	t.Parallel()
 	manifests := []string{
@@ -59,7 +60,8 @@ func TestManifestsAreAnsweredOrRefused(t *testing.T) {
 	}
 }
 
-// TestWhatSomebodySetsGoesBeforeTheManifest, and a path counts from the drill's file.
+// TestExplicitParametersOverrideManifest also checks that the manifest's path is relative to the
+// drill file.
 func TestWhatSomebodySetsGoesBeforeTheManifest(t *testing.T) {
 	t.Parallel()
 	d, err := drills.Load("testdata/drill.yaml", []byte(`{apiVersion: reckon/v1, kind: Drill, metadata: {name: d},
@@ -78,7 +80,8 @@ func TestWhatSomebodySetsGoesBeforeTheManifest(t *testing.T) {
 	}
 }
 
-// TestWhatAClusterGetsHasNoSecrets: it is recorded.
+// TestPreparedRolloutHasNoSecrets checks that environment values are dropped, because the
+// parameters are stored in the recording.
 func TestWhatAClusterGetsHasNoSecrets(t *testing.T) {
 	t.Parallel()
 	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{Rollout: "testdata/exported.yaml#pay"})

@@ -17,10 +17,10 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// An alteration changes what a real recording says.
+// alteration tampers with a real recording.
 type alteration = func(*enginetest.Tape)
 
-// objects are those of a resource that match.
+// objectSelector selects the objects of one resource that match a predicate.
 type objects struct {
 	resource string
 	match    func(*recording.Object, *series.View) bool
@@ -39,14 +39,15 @@ var (
 	lease    = where("leases.coordination.k8s.io", func(v *series.View) bool { return v.Metadata.Name == argorollouts.Lock })
 )
 
-// sized is the ReplicaSet of a version at a size.
+// sized selects the ReplicaSet of version while it has the given size.
 func sized(version string, size int) objects {
 	return where(runner.ReplicaSets, func(v *series.View) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
 
-// from sets a field of all from a step on; without a path they are forgotten.
+// setFrom sets a field in every selected object from a step onward. Without a path it drops their
+// records.
 func (of objects) from(step string, value any, path ...string) alteration {
 	return func(tp *enginetest.Tape) {
 		for i, begin := len(tp.Facts)-1, tp.StepBegin(step); i > begin; i-- {
@@ -61,11 +62,12 @@ func (of objects) from(step string, value any, path ...string) alteration {
 	}
 }
 
-// again writes the first of them once more at the begin of a step, with a field set if there is a path.
+// writeAgain repeats the first selected object's record at the start of a step, and sets the field
+// at path if one is given.
 func (of objects) again(step string, value any, path ...string) alteration {
 	return func(tp *enginetest.Tape) {
 		i := tp.Insert(tp.StepBegin(step), tp.Find(of.resource, 0, of.match), func(*recording.Object) {})
-		tp.Facts[i].T++ // after the begin of the step
+		tp.Facts[i].T++ // strictly after the start of the step
 		if tp.Set(i, fmt.Sprint(tp.Facts[i].Object.RV), "metadata", "resourceVersion"); path != nil {
 			tp.Set(i, value, path...)
 		}
@@ -93,7 +95,7 @@ func unsay(text string) alteration {
 	}
 }
 
-// passes says how often the controller has passed over the Rollout: never before the end, so often after it.
+// setReconcileCount makes the recording show n reconciles, all within the quiet period.
 func passes(n float64) alteration {
 	const count = "rollout_reconcile_count"
 	return func(tp *enginetest.Tape) {
@@ -106,7 +108,7 @@ func passes(n float64) alteration {
 	}
 }
 
-// fails lets the script end with a step that was not reached.
+// failAtStep truncates the recording after step and marks the step as failed.
 func fails(step string) alteration {
 	return func(tp *enginetest.Tape) {
 		i := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool { return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end" })
@@ -114,7 +116,7 @@ func fails(step string) alteration {
 	}
 }
 
-// as takes the recording for one of another release.
+// asRelease relabels the recording as one of another controller release.
 func as(version string) alteration {
 	return func(tp *enginetest.Tape) {
 		for i, component := range tp.Header.Components {
@@ -136,13 +138,15 @@ const (
 	update, load, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", runner.StepQuiet
 )
 
-// alterations are real recordings, and by claim what breaks it.
+// alterations maps real recordings to claims, and each claim to alterations that must break it.
 var alterations = map[string]map[string][]alteration{
-	// A pass that only scales leaves controllerPause: the promote before it still counts.
+	// A reconcile that only scales keeps controllerPause set, so the preceding promote still takes
+	// effect.
 	real + "v1.9.2-scaled-as-promoted": nil,
 	// Scaling during the scale-down delay leaves a stale annotation, so the rollback first scales v1 to 6.
 	real + "v1.8.2-scaled-then-rolled-back": nil,
-	// A canary is scaled to 0 under traffic, and the next pass is faster than the status of its ReplicaSet.
+	// A canary is scaled to 0 while it has traffic, and the next reconcile runs before its
+	// ReplicaSet status is updated.
 	real + "v1.8.3-routed-before-the-status": nil,
 	real + "v1.9.2-routed-before-the-status": nil,
 	real + "v1.9.2-node-dies-at-25": {
@@ -153,7 +157,8 @@ var alterations = map[string]map[string][]alteration{
 	},
 	told + "3724-a-preview-loses-its-pod-argo-rollouts-v1.8.3-1": {"analysis-2": {as("v1.8.4")}, "active": {as("v1.9.2")}},
 	told + "5006-ping-pong-argo-rollouts-v1.10.1-1":              {"weights": {rollout.from("3: promote", "ping", "status", "canary", "stablePingPong")}},
-	// An analysis fails and is tried again; after that of a preview the two releases differ.
+	// An analysis fails and is retried. After a failed preview analysis the two releases behave
+	// differently.
 	moved + "analysed-argo-rollouts-v1.8.2-1":              nil,
 	moved + "analysed-argo-rollouts-v1.10.1-1":             nil,
 	moved + "blue-green-argo-rollouts-v1.8.2-1":            {"active": {as("v1.10.1")}},

@@ -1,6 +1,6 @@
 package runner_test
 
-// cells are parameters beside the defaults that reach all branches of the predictions.
+// cells lists, by scenario, parameter overrides that cover all branches of the predictions.
 var cells = map[string][]string{
 	"rollout": {
 		"", "script: [update, unpin stable]", "script: [update, stop controller, promote, lose 2 stable, restart controller]",
@@ -104,7 +104,8 @@ var cells = map[string][]string{
 	},
 }
 
-// refused are parameters that cannot be used on v1.8.2. What is said of them is in the golden files.
+// rejectedCells lists parameters that are invalid on v1.8.2. The golden files hold the error
+// messages.
 var refused = map[string][]string{
 	"rollout": {
 		"script: [update, restart pods]", "script: [kill controller, update]", "script: [load 100, load 200]", "routing: subsets, script: [unpin stable]",

@@ -17,8 +17,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// baselines are the recordings of real controllers that the scenarios of this package
-// left, in drill rollouts-catalogue-b.
+// baselines returns the directories of the real recordings of the drill rollouts-catalogue-b.
 func baselines(t testing.TB) []string {
 	t.Helper()
 	found, err := filepath.Glob("../../../results/baselines/rollouts-catalogue-b/*/" + engine.RecordingFile)
@@ -31,11 +30,11 @@ func baselines(t testing.TB) []string {
 	return found
 }
 
-// altered is a recording with what the test below does to objects in it.
+// tamperedRecording adds methods that alter a recording to break specific claims.
 type altered struct{ *enginetest.Tape }
 
-// begin is the index of the first fact that is later than the begin of the drill's first
-// move: what is as early is taken for what was so before.
+// begin returns the index of the first record that is strictly later than the start of the first
+// move. Records at the same time count as initial state.
 func (tp altered) begin() int {
 	at := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasPrefix(f.Step.Name, "1: ")
@@ -43,8 +42,7 @@ func (tp altered) begin() int {
 	return at + slices.IndexFunc(tp.Facts[at:], func(f recording.Fact) bool { return f.T > tp.Facts[at].T })
 }
 
-// last is the index of the last fact before another that is about an object which
-// matches; -1 if there is none.
+// last returns the index of the last record of a matching object that precedes index before, or -1.
 func (tp altered) last(before int, resource string, match func(body obj) bool) int {
 	for i := before - 1; i >= 0; i-- {
 		if o := tp.Facts[i].Object; o != nil && o.Resource == resource && o.Change != recording.Deleted && match(tp.body(i)) {
@@ -62,7 +60,7 @@ func (tp altered) body(i int) obj {
 	return out
 }
 
-// blink changes an object right after a fact and changes it back.
+// changeBriefly inserts a change to an object right after record at, followed by its reversal.
 func (tp altered) blink(t testing.TB, at int, resource string, match func(obj) bool, change func(obj)) {
 	t.Helper()
 	i := tp.last(at, resource, match)
@@ -80,7 +78,7 @@ func (tp altered) blink(t testing.TB, at int, resource string, match func(obj) b
 	tp.Insert(at, i, func(o *recording.Object) { o.Body = was })
 }
 
-// in goes into an object, along a path.
+// in returns the nested mapping at path, and creates it if needed.
 func in(body obj, path ...string) obj {
 	for _, key := range path {
 		next, ok := body[key].(obj)
@@ -105,19 +103,19 @@ func ofVersion(version string) func(obj) bool {
 
 func anything(obj) bool { return true }
 
-// status sets a field of the Rollout's status for a moment.
+// status briefly sets a field of the Rollout's status.
 func (tp altered) status(t testing.TB, field string, value any) {
 	tp.blink(t, tp.begin(), "rollouts.argoproj.io", anything, func(body obj) { in(body, "status")[field] = value })
 }
 
-// selects lets a Service select nobody's pods for a moment.
+// breakSelector briefly points a Service at an unknown pod template hash.
 func (tp altered) selects(t testing.TB, service string) {
 	tp.blink(t, tp.begin(), "services", named(service), func(body obj) {
 		in(body, "spec", "selector")[v1alpha1.DefaultRolloutUniqueLabelKey] = "nobody"
 	})
 }
 
-// subset lets a subset lead to nobody's pods for a moment.
+// breakSubset briefly points a DestinationRule subset at an unknown pod template hash.
 func (tp altered) subset(t testing.TB, name string) {
 	tp.blink(t, tp.begin(), "destinationrules.networking.istio.io", anything, func(body obj) {
 		for _, s := range in(body, "spec")["subsets"].([]any) {
@@ -128,7 +126,7 @@ func (tp altered) subset(t testing.TB, name string) {
 	})
 }
 
-// route edits the routes of a VirtualService for a moment.
+// route briefly edits the routes of a VirtualService.
 func (tp altered) route(t testing.TB, service string, edit func(routes []any) []any) {
 	tp.blink(t, tp.begin(), "virtualservices.networking.istio.io", named(service), func(body obj) {
 		spec := in(body, "spec")
@@ -136,7 +134,7 @@ func (tp altered) route(t testing.TB, service string, edit func(routes []any) []
 	})
 }
 
-// weigh gives the canary another weight.
+// changeWeights sets all weights of the primary route to an unpredicted value.
 func weigh(routes []any) []any {
 	for _, r := range routes {
 		if r := r.(obj); r["name"] == "primary" {
@@ -148,8 +146,8 @@ func weigh(routes []any) []any {
 	return routes
 }
 
-// sized changes a field of a version's ReplicaSet for a moment, or that of v1 where the
-// version has none yet.
+// sized briefly changes a version's ReplicaSet. If the version has none yet, it derives one from
+// that of v1.
 func (tp altered) sized(t testing.TB, at int, version string, change func(obj)) {
 	if tp.last(at, "replicasets.apps", ofVersion(version)) >= 0 {
 		tp.blink(t, at, "replicasets.apps", ofVersion(version), change)
@@ -162,7 +160,8 @@ func (tp altered) sized(t testing.TB, at int, version string, change func(obj)) 
 	})
 }
 
-// alter breaks a claim by its id; false if it knows none.
+// alter tampers with the recording to break the claim with the given ID. It returns false for an
+// unknown ID.
 func (tp altered) alter(t testing.TB, claim string) bool {
 	begin := tp.begin()
 	more := func(body obj) { in(body, "spec")["replicas"] = 99 }
@@ -175,7 +174,7 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 	case "most-pods":
 		tp.sized(t, begin, runner.V1, more)
 	case "to-nobody":
-		// Services that lead to v1, none of whose pods is available.
+		// Leave the version that receives the traffic without an available pod.
 		tp.sized(t, begin, tp.stable(begin), func(body obj) { in(body, "status")["availableReplicas"] = 0 })
 	case "active", "preview", "canary-to", "stable-to":
 		return tp.leads(t, kind)
@@ -209,7 +208,7 @@ func (tp altered) alter(t testing.TB, claim string) bool {
 	return true
 }
 
-// stable is the version that the stable or active Service leads to when the drill begins.
+// stable returns the stable version at the start of the drill.
 func (tp altered) stable(begin int) string {
 	rollout := tp.body(tp.last(begin, "rollouts.argoproj.io", anything))
 	hash := in(rollout, "status")["stableRS"]
@@ -219,7 +218,7 @@ func (tp altered) stable(begin int) string {
 	return in(tp.body(set), "spec", "template", "metadata", "labels")[driver.VersionLabel].(string)
 }
 
-// lastRoute adds the managed route, or takes it away, from the first pause on.
+// toggleHeaderRoute adds or removes the managed route just before the first promotion.
 func (tp altered) lastRoute(t testing.TB) {
 	at := slices.IndexFunc(tp.Facts, func(f recording.Fact) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasSuffix(f.Step.Name, ": promote")
@@ -247,15 +246,16 @@ func (tp altered) leads(t testing.TB, claim string) bool {
 	return true
 }
 
-// TestAlteredRecordingsBreakTheirClaims: of each recording every claim is broken by an
-// alteration that is about it. A claim that none could break would claim nothing.
+// TestAlteredRecordingsBreakTheirClaims checks that every claim of each recording can be broken by
+// a matching alteration. A claim that cannot break proves nothing.
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	for _, dir := range enginetest.Sample(baselines(t)) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
-			// Each alteration is about another series but these: the one hangs on several, and
-			// of the other a later alteration takes back what this one adds.
+			// Most alterations affect separate series and can share a recording. These two need
+			// their own: the first depends on several series, and a later alteration undoes the
+			// second.
 			alone := []string{"to-nobody", "header"}
 			tp := altered{enginetest.Load(t, dir)}
 			for _, c := range tp.Verdict().Claims {
@@ -263,7 +263,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 					t.Errorf("claim %s is %s as it is: %s", c.ID, c.Status, c.Why)
 				}
 				switch {
-				case c.Predicted == wholly: // it cannot lead to nobody more than that
+				case c.Predicted == wholly: // the value cannot rise above 100 %
 				case slices.Contains(alone, c.ID):
 					one := altered{enginetest.Load(t, dir)}
 					one.alter(t, c.ID)
@@ -281,5 +281,5 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	}
 }
 
-// wholly is what is predicted of to-nobody where all of the traffic leads to nobody.
+// allTrafficLost is the predicted value of the claim "to-nobody" if no traffic reaches a ready pod.
 const wholly = "highest exactly 100 %"

@@ -17,18 +17,19 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// versions has one release of each group that the model tells apart; no group covers unread.
+// versions lists one release from each group that the model distinguishes. unknownRelease is in no
+// group.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
 const unread = "v1.99.0"
 
-// changes stand for the versions where the controller is replaced.
+// upgradePaths maps each release to the from and to parameters used for upgrade-mid-flight.
 var changes = map[string]string{
 	"v1.7.2": "from: v1.7.2, to: v1.8.2", "v1.8.2": "from: v1.9.2, to: v1.9.2", "v1.8.3": "from: v1.9.2, to: v1.8.3",
 	"v1.9.2": "from: v1.8.3, to: v1.9.2", "v1.10.1": "from: v1.9.2, to: v1.10.1", unread: "to: " + unread,
 }
 
-// eachScenario is a subtest for each that has cells.
+// eachScenario runs test as a subtest for each scenario in cells.
 func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 	t.Parallel()
 	for name := range cells {
@@ -43,7 +44,7 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 	}
 }
 
-// input is a scenario's defaults with parameters changed, as a drill changes them.
+// input returns a scenario's defaults with the given YAML overrides.
 func input(t testing.TB, s scenario.Scenario, version string, params ...string) scenario.Input {
 	t.Helper()
 	in := scenario.Input{Params: s.Defaults(), On: cluster.Offered(cluster.Embedded), Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}
@@ -62,7 +63,7 @@ func input(t testing.TB, s scenario.Scenario, version string, params ...string) 
 	return in
 }
 
-// predict is the answer key of what is accepted.
+// predict returns the prediction for in. It fails the test if the parameters are rejected.
 func predict(t testing.TB, s scenario.Scenario, in scenario.Input) judge.Prediction {
 	t.Helper()
 	key, err := s.Predict(in)
@@ -72,7 +73,7 @@ func predict(t testing.TB, s scenario.Scenario, in scenario.Input) judge.Predict
 	return key
 }
 
-// text is what is predicted, without its basis.
+// text formats a prediction without its source references.
 func text(p judge.Prediction) string {
 	var b strings.Builder
 	for _, c := range p.Claims {
@@ -84,8 +85,8 @@ func text(p judge.Prediction) string {
 	return b.String()
 }
 
-// TestAnswersMatchTheirGoldenFiles: what each cell predicts, with the versions that predict the
-// same beside each other, and what is said of parameters that are refused.
+// TestPredictionsMatchGoldenFiles checks each cell's prediction, grouping releases with the same
+// one, and the errors for invalid parameters.
 func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		var b strings.Builder
@@ -113,8 +114,8 @@ func TestAnswersMatchTheirGoldenFiles(t *testing.T) {
 	})
 }
 
-// TestKeysAreSound: they read defined series only, each claim has its basis, and
-// parameters as a recording has them lead to the same key.
+// TestPredictionsAreWellFormed checks that predictions read only defined series, that each claim
+// cites a source, and that parameters predict the same after a JSON round trip.
 func TestKeysAreSound(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		for _, cell := range cells[s.Name()] {
@@ -132,7 +133,7 @@ func TestKeysAreSound(t *testing.T) {
 	})
 }
 
-// TestWhatIsAcceptedCanBeJudged crosses cells with each other, and with sizes and steps.
+// TestAcceptedParametersCanBeJudged combines cells with each other and with random sizes and steps.
 func TestWhatIsAcceptedCanBeJudged(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		rapid.Check(t, func(rt *rapid.T) {
@@ -157,8 +158,8 @@ func TestWhatIsAcceptedCanBeJudged(t *testing.T) {
 	})
 }
 
-// TestAGuardHasOneUnit: by its own name it is the same in every scenario, and other names keep
-// their meaning.
+// TestAGuardHasOneUnit checks that a guard ID means the same in every scenario, and that
+// scenario-specific aliases keep their meaning.
 func TestAGuardHasOneUnit(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ scenario, params, limited, want string }{

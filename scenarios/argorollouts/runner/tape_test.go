@@ -27,8 +27,8 @@ func planOf(in scenario.Input) *runner.Plan {
 	return in.Params.(runner.Drill).Plan(runner.SettingOf(in))
 }
 
-// A tape is the recording that a controller would leave which acts as a plan says. Each fact is
-// 10 ms after the one before, and a version is its own hash.
+// syntheticRecording is the recording of a controller that behaves exactly as planned. Records are
+// 10 ms apart, and each version's name is also its hash.
 type tape struct {
 	*runner.Plan
 	facts  []recording.Fact
@@ -43,7 +43,7 @@ func (tp *tape) fact(f recording.Fact) {
 	tp.facts = append(tp.facts, f)
 }
 
-// object writes one unless it is stored so already.
+// object records an object if it has changed.
 func (tp *tape) object(resource, name string, body obj) {
 	if text := fmt.Sprint(body); tp.stored[resource+name] != text {
 		tp.stored[resource+name] = text
@@ -58,7 +58,8 @@ func (tp *tape) event(reason, message string) {
 	tp.fact(recording.Fact{Log: &recording.Log{Component: argorollouts.Name, Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
 }
 
-// second is one of a controller that works, and flaps if it is restless.
+// second records one second of a running controller, with selector flaps if it is in a reconcile
+// loop.
 func (tp *tape) second(restless bool) {
 	for i := 0; restless && i < runner.Many; i++ {
 		tp.passes++
@@ -78,8 +79,8 @@ func (tp *tape) weight(name string, weight int, header bool) {
 	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.Truth(header).Num)]}})
 }
 
-// row writes what a pass changed, in its order: pods became available before, routes are
-// written, then ReplicaSets are sized and the status is patched.
+// row records the changes of one reconcile in order: pod availability, routing objects, the
+// Rollout's status, and ReplicaSet sizes.
 func (tp *tape) row(r, before rollouts.Row) {
 	for _, v := range tp.Versions {
 		if r.Size[v] >= before.Size[v] || r.Available[v] > before.Available[v] {
@@ -127,7 +128,8 @@ func record(p *runner.Plan) *tape {
 	return tp
 }
 
-// untaped are claims about what a tape knows nothing of: durations, analyses, leases, autoscalers.
+// unsimulatedClaims lists claims about what a synthetic recording omits: durations, analyses,
+// Leases and HPAs.
 var untaped = strings.Fields("abort-delay abort-delay-again deadline nobody-writes analyses leaders without-a-leader writers desired syncs quiet-autoscaler")
 
 func (tp *tape) judged(t testing.TB, key judge.Prediction) judge.Verdict {
@@ -146,8 +148,9 @@ func (tp *tape) judged(t testing.TB, key judge.Prediction) judge.Verdict {
 	return v
 }
 
-// TestWhatTheModelDoesIsWhatItPredicts, and not what that of the release before does: a wrong
-// model is caught by each claim of an exact value in which it differs.
+// TestSimulatedRecordingSatisfiesPrediction checks that a recording generated from the model
+// passes. It also checks that the recording breaks every exact claim that differs in the previous
+// release's prediction.
 func TestWhatTheModelDoesIsWhatItPredicts(t *testing.T) {
 	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
 		for _, cell := range cells[s.Name()] {
@@ -177,7 +180,7 @@ func TestWhatTheModelDoesIsWhatItPredicts(t *testing.T) {
 	})
 }
 
-// contradicts says whether a key has another exact value for a claim.
+// contradicts reports whether key predicts a different exact value for claim c.
 func contradicts(c judge.Claim, key judge.Prediction) bool {
 	if count, is := c.Check.(judge.Count); is && count.Min != count.Max {
 		return false

@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// tape is a recording of three Rollouts, "calm", "other" and "redone", each with one ReplicaSet
-// and one pod, over one change of the version. A test changes what happens in it.
+// syntheticRecording records one upgrade with three Rollouts, each with one ReplicaSet and one pod.
+// Tests inject events into it.
 type tape struct {
 	facts []recording.Fact
 	now   time.Duration
@@ -43,7 +43,7 @@ func (tp *tape) rollout(name, hash string, revision, index int) {
 		name, runner.RevisionAnnotation, revision, hash, hash, index))
 }
 
-// updating leaves a Rollout at the pause of an update.
+// updating records a Rollout that is paused in the middle of an update.
 func (tp *tape) updating(name string) {
 	tp.object(recording.Modified, rolloutResource, name, fmt.Sprintf(
 		`{"metadata":{"name":%q,"namespace":"n","generation":1,"annotations":{%q:"2"}},"status":{"phase":"Paused","currentPodHash":"b","stableRS":"a","currentStepIndex":2}}`, name, runner.RevisionAnnotation))
@@ -67,16 +67,16 @@ func (tp *tape) step(name string, failure string, during ...func(*tape)) {
 	tp.put(recording.Fact{Step: &recording.Step{Name: name, Phase: "end", Error: failure}})
 }
 
-// events are what a test puts into a run.
+// events holds what a test injects into a run.
 type events struct {
-	// update is done while the fleet is updated, watch while the version is watched.
+	// update runs while the Rollouts are updated, and watch while the new controller is watched.
 	update, watch func(*tape)
-	// scale is done while every Rollout gets one replica more; calm's strategy is the given one.
+	// scale runs while every Rollout gains a replica. strategy is that of the first Rollout.
 	scale    func(*tape)
 	strategy string
-	// redo is what becomes of "redone" as predicted.
+	// redo records the redeployment that is predicted for the Rollout "redone".
 	redo  func(*tape)
-	start string // how the start failed
+	start string // the error of the new controller's start, if any
 }
 
 func redeployed(tp *tape) {
@@ -86,7 +86,7 @@ func redeployed(tp *tape) {
 	tp.pod(recording.Deleted, "redone", "a")
 }
 
-// verdict judges a run.
+// verdict builds a recording with the given events and judges it.
 func verdict(t *testing.T, e events) judge.Verdict {
 	t.Helper()
 	nothing := func(*tape) {}
@@ -146,7 +146,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	return v
 }
 
-// notHeld are the claims that are not held, with their status.
+// notHeld returns the status of every claim that did not hold.
 func notHeld(v judge.Verdict) map[string]judge.Status {
 	out := map[string]judge.Status{}
 	for _, c := range v.Claims {
@@ -205,7 +205,7 @@ func TestWhatIsTouchedWithoutAPredictionBreaksItsClaim(t *testing.T) {
 	}
 }
 
-// leaving is the ReplicaSet that "calm" was updated from, within its scale-down delay.
+// scalingDownSet records the first Rollout's old ReplicaSet within its scale-down delay.
 func (tp *tape) leaving(size int) {
 	tp.object(recording.Modified, setResource, "calm-o", fmt.Sprintf(
 		`{"metadata":{"name":"calm-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"calm","controller":true}]},"spec":{"replicas":%d}}`, deadlineAnnotation, size))

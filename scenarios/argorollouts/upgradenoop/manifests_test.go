@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-// TestManifestsAsTheyAreInRepositories: Helm's and Kustomize's output, exported
-// lists, several documents in a file.
+// TestRealisticManifestsAreLoaded covers Helm and Kustomize output, exported lists, and files with
+// several documents.
 func TestManifestsAsTheyAreInRepositories(t *testing.T) {
 	t.Parallel()
 	p := planned(t, func(p *Params) { p.Fleet = "../../../manifests/examples/shop" })
@@ -81,13 +81,13 @@ func TestAFleetInTheMiddleOfUpdatesIsPausedWhereItCanBe(t *testing.T) {
 	}
 }
 
-// manifest is a Rollout with the fields of a strategy, and one field of its spec more.
+// manifestText returns a Rollout with the given canary fields and extra spec fields.
 func manifestText(name, canary, more string) string {
 	return "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: " + name + "}, spec: {" + more + " selector: {matchLabels: {a: b}}, strategy: {canary: {" +
 		canary + "}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: i}]}}}}"
 }
 
-// answer is the prediction for a file of documents.
+// predictDocs returns the prediction for a file with the given YAML documents.
 func answer(t *testing.T, docs ...string) judge.Prediction {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "f.yaml")
@@ -110,8 +110,8 @@ func TestTheAnswerBeginsWithWhatIsTouched(t *testing.T) {
 	for name, c := range map[string]struct {
 		docs   []string
 		note   string
-		tables []string // titles, with the rows' first and last cells
-		claims []string // what is predicted of the Rollouts, in order
+		tables []string // table titles, and the first and last cell of each row
+		claims []string // the prediction for each Rollout, in order
 	}{
 		"one of each": {
 			[]string{calm, lost, invalid, redone, "- 1"}, "touched by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// The recording is of testdata/names.yaml, from v1.9.2 to v1.10.1.
+// The recording shows an upgrade from v1.9.2 to v1.10.1 with testdata/names.yaml.
 func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
 	t.Parallel()
 	const real = "testdata/real-names"

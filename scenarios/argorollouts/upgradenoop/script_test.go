@@ -17,8 +17,8 @@ func view(t *testing.T, body string) *series.View {
 	return v
 }
 
-// TestAnUpdateIsOverWhenItsStatusSaysSo: the controller writes the new revision on a
-// Rollout before the status, which still is that of the old one.
+// TestUpdateCompletionIsReadFromStatus covers the moment when the controller has written the new
+// revision but the status still describes the old one.
 func TestAnUpdateIsOverWhenItsStatusSaysSo(t *testing.T) {
 	t.Parallel()
 	before := view(t, `{"metadata":{"annotations":{"rollout.argoproj.io/revision":"1"}},"status":{"phase":"Healthy","currentPodHash":"a","stableRS":"a"}}`)

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/scenariotest"
 )
 
-// planned are parameters as a plan has them.
+// plannedParams returns the defaults with change applied, loaded and validated as planning does.
 func planned(t testing.TB, change func(*Params)) *Params {
 	t.Helper()
 	p := Scenario{}.Defaults().(*Params)
@@ -27,7 +27,8 @@ func planned(t testing.TB, change func(*Params)) *Params {
 	return p
 }
 
-// pairs are all that the model tells apart, and one that it does not know.
+// pairs yields every pair of releases that the model distinguishes, plus one release that it does
+// not know.
 func pairs(yield func(name string, from, to string, back bool)) {
 	versions := []string{"v1.7.2", "v1.8.3", "v1.9.2", "v1.10.1", "v1.99.0"}
 	for _, from := range versions {
@@ -52,7 +53,7 @@ func TestEveryPredictionHasItsSeriesAndItsBasis(t *testing.T) {
 	})
 }
 
-// touched are the Rollouts of the generated fleet that a leg is predicted to touch.
+// affectedRollouts returns the predicted effect of an upgrade on each Rollout that it affects.
 func touched(k *key, leg int) map[string]rollouts.Effect {
 	out := map[string]rollouts.Effect{}
 	for _, c := range k.fates {
