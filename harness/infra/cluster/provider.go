@@ -49,7 +49,7 @@ type Provider interface {
 	Name() string
 	// Fidelity returns one line for reports that states what is real and what is simulated.
 	Fidelity() string
-	// Offers returns the capabilities of the provider's clusters.
+	// Capabilities returns the capabilities of the provider's clusters.
 	Offers() Capabilities
 	// Up creates a cluster and waits until it is ready. If it fails or ctx ends, it removes
 	// everything or returns a CleanupError.
@@ -80,7 +80,7 @@ type Cluster interface {
 	RESTConfig() *rest.Config
 	// Kubeconfig returns the path of a kubeconfig (mode 0600) for other programs.
 	Kubeconfig() string
-	// Facts returns the cluster's metadata, which is stored in every recording.
+	// Metadata returns the cluster's metadata, which is stored in every recording.
 	Facts() Facts
 	// Done is closed when the cluster is down or a component exits unexpectedly. In the latter case
 	// Err names the component, and any run on the cluster is invalid.

@@ -41,7 +41,7 @@ type Supervisor struct {
 	processes []*Process
 }
 
-// NewSupervisor makes a supervisor. It holds an operating system thread until
+// NewSupervisor returns a Supervisor. It holds an operating system thread until
 // it is closed.
 func NewSupervisor(opts Options) *Supervisor {
 	if opts.BaseEnv == nil {

@@ -76,7 +76,7 @@ func (c *Cluster) Processes() map[string]*process.Process {
 	return maps.Clone(c.parts)
 }
 
-// Facts returns the cluster's metadata, such as component versions.
+// Metadata returns the cluster's metadata, such as component versions.
 func (c *Cluster) Facts() cluster.Facts {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,7 +20,7 @@ func (p *Provider) Name() string { return providerName }
 // Fidelity returns one line for reports that states what is real and what is simulated.
 func (p *Provider) Fidelity() string { return fidelity }
 
-// Offers returns the capabilities of embedded clusters.
+// Capabilities returns the capabilities of embedded clusters.
 func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
 
 // Up creates a cluster and waits until it is ready.

@@ -58,7 +58,7 @@ func (c *Cluster) RESTConfig() *rest.Config { return rest.CopyConfig(c.rest) }
 // Kubeconfig returns the path of the administrator's kubeconfig (mode 0600).
 func (c *Cluster) Kubeconfig() string { return c.lay.kubeconfig() }
 
-// Facts returns the cluster's metadata, which is stored in every recording.
+// Metadata returns the cluster's metadata, which is stored in every recording.
 func (c *Cluster) Facts() cluster.Facts { return maps.Clone(c.facts) }
 
 // Done returns a channel that is closed when the cluster is down or a node exits unexpectedly.

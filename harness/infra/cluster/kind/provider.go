@@ -23,7 +23,7 @@ func (p *Provider) Name() string { return providerName }
 // Fidelity returns one line for reports that states what is real and what is simulated.
 func (p *Provider) Fidelity() string { return fidelity }
 
-// Offers returns the capabilities of kind clusters.
+// Capabilities returns the capabilities of kind clusters.
 func (p *Provider) Offers() cluster.Capabilities { return cluster.Offered(providerName) }
 
 // Prepare ensures that the engine has the node image. It returns ErrNoImage if none is available.

@@ -53,7 +53,7 @@ func (p *Provider) WithOpts(opts ...support.ClusterOpts) support.E2EClusterProvi
 // SetDefaults has no effect, because Create applies the defaults.
 func (p *Provider) SetDefaults() support.E2EClusterProvider { return p }
 
-// Create makes the cluster and returns the kubeconfig's path.
+// Create creates the cluster and returns the kubeconfig's path.
 func (p *Provider) Create(ctx context.Context, args ...string) (string, error) {
 	if len(args) > 0 {
 		return "", fmt.Errorf("embedded cluster: arguments %q are not understood", args)
