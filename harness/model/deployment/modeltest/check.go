@@ -51,7 +51,7 @@ func compile(kind string, words []string) (runFunc, error) {
 
 // compileFenceposts reads "10 3 2": replicas, surge, unavailable.
 func compileFenceposts(words []string) (runFunc, error) {
-	n, err := numbers(words)
+	n, err := maxNumber.ParseAll(words)
 	if err != nil || len(n) != 3 {
 		return nil, fmt.Errorf("expected: REPLICAS SURGE UNAVAILABLE")
 	}
@@ -85,7 +85,7 @@ func parseWrites(words []string) (string, error) {
 		if len(w) != 2 {
 			return "", fmt.Errorf("%q is not VERSION SIZE", part)
 		}
-		if _, err := number(w[1]); err != nil {
+		if _, err := maxNumber.Parse(w[1]); err != nil {
 			return "", err
 		}
 		out = append(out, w[0]+" → "+w[1])
@@ -104,12 +104,12 @@ func compileTrace(words []string) (runFunc, error) {
 		if len(rest) < 2 {
 			return nil, fmt.Errorf("expected: sizes VERSION and one N or more")
 		}
-		want, err := numbers(rest[1:])
+		want, err := maxNumber.ParseAll(rest[1:])
 		return func(s *state) error { return same("sizes of "+rest[0], s.trace.Sizes(rest[0]), want) }, err
 	case "final":
 		return func(s *state) error { return sameText("final", final(s.trace.Final()), strings.Join(rest, " ")) }, nil
 	case "least", "most":
-		want, err := numbers(rest)
+		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
 			got := s.trace.LeastAvailable()
 			if words[0] == "most" {
@@ -149,7 +149,7 @@ func compileExplore(words []string) (runFunc, error) {
 	rest := words[1:]
 	switch words[0] {
 	case "least", "most", "pods":
-		want, err := numbers(rest)
+		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
 			e := s.envelope
 			got := map[string]int{"least": e.LeastAvailable, "most": e.MostTotal, "pods": e.MostPods}[words[0]]
@@ -167,7 +167,7 @@ func compileExplore(words []string) (runFunc, error) {
 		if len(rest) < 2 {
 			return nil, fmt.Errorf("expected: sizes VERSION and one N or more")
 		}
-		want, err := numbers(rest[1:])
+		want, err := maxNumber.ParseAll(rest[1:])
 		return func(s *state) error { return same("sizes of "+rest[0], s.envelope.Orders[rest[0]], want) }, err
 	case "ends":
 		return func(s *state) error { return sameText("ends", ends(s.envelope), strings.Join(rest, " ")) }, nil

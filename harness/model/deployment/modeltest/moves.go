@@ -31,7 +31,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		n, err := readyOption([]string{"ready=" + rest[1]})
 		return move(func(m *deployment.Machine) { m.Limit(rest[0], n) }), true, err
 	case "scale":
-		n, err := numbers(rest)
+		n, err := maxNumber.ParseAll(rest)
 		return move(func(m *deployment.Machine) { m.Scale(n[0]) }), true, err
 	case "surge": // surge 2 unavailable 10%
 		return compileFences(words)
@@ -73,7 +73,7 @@ func readyOption(words []string) (int, error) {
 	if !ok {
 		return 0, fmt.Errorf("%q is not ready=N", words[0])
 	}
-	return number(value)
+	return maxNumber.Parse(value)
 }
 
 // up deploys a version and waits for it.
@@ -117,7 +117,7 @@ func compileHistory(words []string) (runFunc, error) {
 		n := []int{0}
 		var err error
 		if len(words) > 1 {
-			n, err = numbers(words[1:])
+			n, err = maxNumber.ParseAll(words[1:])
 		}
 		return func(s *state) error { s.err = s.history.UndoTo(n[0]); return nil }, err
 	case "revisions":

@@ -45,13 +45,13 @@ func compileTrace(words []string) (runFunc, error) {
 	text := strings.Trim(strings.Join(rest, " "), `"`)
 	switch words[0] {
 	case "weight":
-		want, err := numbers(rest)
+		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error { return same("weight", s.valid(), s.trace.WeightSequence(), want) }, err
 	case "size":
 		if len(rest) < 2 {
 			return nil, fmt.Errorf("expected: size VERSION and one N or more")
 		}
-		want, err := numbers(rest[1:])
+		want, err := maxNumber.ParseAll(rest[1:])
 		return func(s *state) error {
 			return same("size of "+rest[0], s.valid(), s.trace.SizeSequence(rest[0]), want)
 		}, err
@@ -108,21 +108,6 @@ func (s *state) valid() error {
 	return nil
 }
 
-func numbers(words []string) ([]int, error) {
-	var out []int
-	for _, w := range words {
-		n, err := number(w)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, n)
-	}
-	if len(out) == 0 {
-		return nil, fmt.Errorf("numbers are missing")
-	}
-	return out, nil
-}
-
 func same(what string, err error, got, want []int) error {
 	if err != nil {
 		return err
@@ -141,7 +126,7 @@ func compileMax(words []string) (runFunc, error) {
 	if len(words) != 5 || words[1] != "at" || words[3] != "of" {
 		return nil, fmt.Errorf("max-weight-below-replicas WEIGHT at AVAILABLE of SIZE")
 	}
-	want, err := numbers([]string{words[0], words[2], words[4]})
+	want, err := maxNumber.ParseAll([]string{words[0], words[2], words[4]})
 	return func(s *state) error {
 		weight, available, size := s.trace.MaxWeightWhile("v1", s.c.Spec.Replicas)
 		return same("max weight, available, size", s.valid(), []int{weight, available, size}, want)
@@ -177,7 +162,7 @@ func compileEvent(words []string) (runFunc, error) {
 	if len(words) != 2 {
 		return nil, fmt.Errorf("event REASON COUNT")
 	}
-	want, err := number(words[1])
+	want, err := maxNumber.Parse(words[1])
 	return func(s *state) error {
 		if got := s.trace.Count(words[0]); got != want {
 			return fmt.Errorf("%d events %s, want %d", got, words[0], want)

@@ -12,7 +12,7 @@ import (
 // of a fully promoted ReplicaSet.
 func compileCount(words []string) (runFunc, error) {
 	if len(words) == 2 && words[0] == "steady" {
-		want, err := number(words[1])
+		want, err := maxNumber.Parse(words[1])
 		return func(s *state) error {
 			v := rollouts.View{Spec: s.c.Spec, Status: rollouts.Status{Stable: "v1", Current: "v1"}}
 			got, _ := s.rules.Counts(v, nil)
@@ -22,7 +22,7 @@ func compileCount(words []string) (runFunc, error) {
 	if len(words) < 4 || len(words)%2 != 0 || words[0] != "weight" {
 		return nil, fmt.Errorf("weight N [canary N] [stable N] [needs N], or steady N")
 	}
-	weight, err := number(words[1])
+	weight, err := maxNumber.Parse(words[1])
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func compileCount(words []string) (runFunc, error) {
 		if !strings.Contains(" canary stable needs ", " "+words[i]+" ") {
 			return nil, fmt.Errorf("unknown count %q (known: canary, stable, needs)", words[i])
 		}
-		if wants[words[i]], err = number(words[i+1]); err != nil {
+		if wants[words[i]], err = maxNumber.Parse(words[i+1]); err != nil {
 			return nil, err
 		}
 	}
@@ -61,7 +61,7 @@ func compileBasic(words []string) (runFunc, error) {
 	if len(words) != 9 || words[0] != "weight" || words[2] != "canary" || words[4] != "stable" || words[6] != "gives" {
 		return nil, fmt.Errorf("weight N canary WANTED/AVAILABLE stable WANTED/AVAILABLE gives CANARY STABLE")
 	}
-	weight, err := number(words[1])
+	weight, err := maxNumber.Parse(words[1])
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func compileBasic(words []string) (runFunc, error) {
 	if err != nil {
 		return nil, err
 	}
-	want, err := numbers(words[7:])
+	want, err := maxNumber.ParseAll(words[7:])
 	return func(s *state) error {
 		spec := s.c.Spec
 		spec.Steps = []rollouts.Step{rollouts.SetWeight(weight)}
@@ -88,7 +88,7 @@ func parsePods(version, word string) (rollouts.ReplicaSet, error) {
 	if !ok {
 		return rollouts.ReplicaSet{}, fmt.Errorf("%q is not WANTED/AVAILABLE", word)
 	}
-	n, err := numbers([]string{size, available})
+	n, err := maxNumber.ParseAll([]string{size, available})
 	if err != nil {
 		return rollouts.ReplicaSet{}, err
 	}

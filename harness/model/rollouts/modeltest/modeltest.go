@@ -3,10 +3,9 @@
 package modeltest
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
@@ -14,39 +13,7 @@ import (
 // versions. A folder without cases fails.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, "*.test"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	cases := 0
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cases += runText(t, file, string(text))
-	}
-	if cases == 0 {
-		t.Fatalf("%s: no cases in *.test files", dir)
-	}
-	t.Logf("%d cases in %d files", cases, len(files))
-}
-
-// RunText runs the cases of one text; file is for messages.
-func RunText(t *testing.T, file, text string) {
-	t.Helper()
-	if runText(t, file, text) == 0 {
-		t.Fatalf("%s: no cases", file)
-	}
-}
-
-func runText(t *testing.T, file, text string) int {
-	t.Helper()
-	cases, err := Parse(file, text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range cases {
+	corpustest.RunDir(t, dir, Parse, func(c Case) {
 		for _, group := range c.Groups {
 			t.Run(c.Name()+"/"+string(group), func(t *testing.T) {
 				for _, err := range c.Check(rollouts.RulesForGroup(group)) {
@@ -54,6 +21,5 @@ func runText(t *testing.T, file, text string) int {
 				}
 			})
 		}
-	}
-	return len(cases)
+	})
 }

@@ -22,16 +22,16 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	case "ready":
 		return compileReady(words[1:])
 	case "elapse":
-		n, e := number(strings.TrimSuffix(arg, "s"))
+		n, e := maxNumber.Parse(strings.TrimSuffix(arg, "s"))
 		return move(func(s *state) error { s.machine.Elapse(n); return nil }), true, e
 	case "window":
-		n, e := number(arg)
+		n, e := maxNumber.Parse(arg)
 		return move(func(s *state) error { s.machine.SetWindow(n); return nil }), true, e
 	case "edit-weight":
-		n, e := number(arg)
+		n, e := maxNumber.Parse(arg)
 		return move(func(s *state) error { s.machine.EditWeight(n); return nil }), true, e
 	case "scale":
-		n, e := number(arg)
+		n, e := maxNumber.Parse(arg)
 		return move(func(s *state) error { s.machine.SetReplicas(n); return nil }), true, e
 	case "steps":
 		steps, e := parseSteps(arg)
@@ -93,7 +93,7 @@ func compileReady(words []string) (runFunc, bool, error) {
 	version, n := words[0], 0
 	if words[1] != "all" && words[1] != "each" {
 		var err error
-		if n, err = number(words[1]); err != nil {
+		if n, err = maxNumber.Parse(words[1]); err != nil {
 			return nil, true, err
 		}
 	}
@@ -124,7 +124,7 @@ func compileUndo(words []string) (runFunc, bool, error) {
 	revision := 0
 	if len(words) > 0 {
 		var err error
-		if revision, err = number(words[0]); err != nil {
+		if revision, err = maxNumber.Parse(words[0]); err != nil {
 			return nil, true, err
 		}
 	}

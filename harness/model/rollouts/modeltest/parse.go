@@ -2,35 +2,21 @@ package modeltest
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
 // Case is one "at" block. It runs for each version group declared before it.
 type Case struct {
-	File   string
-	Line   int
-	Kind   string // rollback, script, count, window, versions
+	*corpustest.Block[*state]
 	Groups []rollouts.Group
 	Spec   rollouts.Spec
 	Opts   rollouts.RollbackOptions
 	Sets   []rollouts.ReplicaSet
-	checks []check
-}
-
-// A check is one line of a case; it returns an error without a position.
-type check struct {
-	line int
-	run  func(*state) error
-}
-
-// Name identifies the case by its file and line.
-func (c Case) Name() string {
-	return fmt.Sprintf("%s:%d_%s", filepath.Base(c.File), c.Line, c.Kind)
 }
 
 // Check runs the case under rules and returns its failures, each with file and line.
@@ -41,79 +27,41 @@ func (c Case) Check(rules rollouts.Rules) []error {
 	} else {
 		s.machine = rollouts.NewMachine(rules, c.Spec)
 	}
-	var errs []error
-	for _, ch := range c.checks {
-		if err := ch.run(s); err != nil {
-			errs = append(errs, fmt.Errorf("%s:%d: %s: %w", c.File, ch.line, rules.Group, err))
-		}
-	}
-	return errs
+	return c.Run(s, string(rules.Group)+": ")
 }
 
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
 	p := &parser{groups: rollouts.Groups(), spec: rollouts.Spec{}}
-	for i, raw := range strings.Split(text, "\n") {
-		line, _, _ := strings.Cut(raw, "#")
-		words := strings.Fields(line)
-		if len(words) == 0 {
-			continue
-		}
-		indented := line[0] == ' ' || line[0] == '\t'
-		if err := p.line(file, i+1, indented, words); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", file, i+1, err)
-		}
-	}
-	for _, c := range p.cases {
-		if len(c.checks) == 0 {
-			return nil, fmt.Errorf("%s:%d: a case without lines checks nothing", file, c.Line)
-		}
-	}
-	return p.cases, nil
+	grammar := corpustest.Grammar[Case, *state]{Declare: p.declare, Begin: p.begin, Compile: compile}
+	return grammar.Parse(file, text)
 }
 
 type parser struct {
 	groups  []rollouts.Group
 	spec    rollouts.Spec
 	hasSpec bool
-	cases   []Case
-	open    bool // the last case takes indented lines
 }
 
-func (p *parser) line(file string, no int, indented bool, words []string) error {
-	if indented {
-		if !p.open {
-			return fmt.Errorf("indented line outside of a case")
-		}
-		c := &p.cases[len(p.cases)-1]
-		run, err := compile(c.Kind, words)
-		if err != nil {
-			return err
-		}
-		c.checks = append(c.checks, check{no, run})
-		return nil
-	}
-	p.open = false
+func (p *parser) declare(words []string) error {
 	switch words[0] {
 	case "rollout":
 		spec, err := parseSpec(words[1:])
 		p.spec, p.hasSpec = spec, true
 		return err
 	case "versions":
-		groups, err := parseGroups(words[1:])
+		groups, err := corpustest.ParseGroups(words[1:], rollouts.Groups(), rollouts.ParseGroup)
 		p.groups = groups
 		return err
-	case "at":
-		return p.begin(file, no, words[1:])
 	}
 	return fmt.Errorf("unknown word %q (known: rollout, versions, at)", words[0])
 }
 
-func (p *parser) begin(file string, no int, words []string) error {
+func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, error) {
 	if len(words) == 0 {
-		return fmt.Errorf("at what? (known: %s)", kinds)
+		return Case{}, fmt.Errorf("at what? (known: %s)", kinds)
 	}
-	c := Case{File: file, Line: no, Kind: words[0], Groups: p.groups, Spec: p.spec}
+	c := Case{Block: block, Groups: p.groups, Spec: p.spec}
 	var err error
 	switch c.Kind {
 	case "rollback":
@@ -131,45 +79,18 @@ func (p *parser) begin(file string, no int, words []string) error {
 		err = fmt.Errorf("a rollout line must come first")
 	}
 	if err != nil {
-		return err
+		return Case{}, err
 	}
-	p.cases, p.open = append(p.cases, c), true
-	return nil
+	return c, nil
 }
 
 const kinds = "rollback, script, count, basic, window, versions"
 
-func parseGroups(words []string) ([]rollouts.Group, error) {
-	if len(words) == 1 && words[0] == "all" {
-		return rollouts.Groups(), nil
-	}
-	var groups []rollouts.Group
-	for _, word := range words {
-		g, err := rollouts.ParseGroup(word)
-		if err != nil {
-			return nil, err
-		}
-		groups = append(groups, g)
-	}
-	if len(groups) == 0 {
-		return nil, fmt.Errorf("versions needs a group or all")
-	}
-	return groups, nil
-}
-
 // These limits keep a typo from causing a long run.
 const (
-	maxNumber = 100000
-	maxSteps  = 100
+	maxNumber corpustest.NumberLimit = 100000
+	maxSteps                         = 100
 )
-
-func number(s string) (int, error) {
-	n, err := strconv.Atoi(s)
-	if err != nil || n < 0 || n > maxNumber {
-		return 0, fmt.Errorf("%q is not a number from 0 to %d", s, maxNumber)
-	}
-	return n, nil
-}
 
 func parseSpec(words []string) (rollouts.Spec, error) {
 	spec := rollouts.Spec{Replicas: 1, Routing: rollouts.RoutingServices}
@@ -185,24 +106,24 @@ func parseSpec(words []string) (rollouts.Spec, error) {
 func setSpec(spec *rollouts.Spec, key, value string) (err error) {
 	switch key {
 	case "replicas":
-		spec.Replicas, err = number(value)
+		spec.Replicas, err = maxNumber.Parse(value)
 	case "minPods":
-		spec.MinPods, err = number(value)
+		spec.MinPods, err = maxNumber.Parse(value)
 	case "window":
-		spec.WindowRevisions, err = number(value)
+		spec.WindowRevisions, err = maxNumber.Parse(value)
 	case "scaleDownDelay":
-		spec.ScaleDownDelaySeconds, err = number(value)
+		spec.ScaleDownDelaySeconds, err = maxNumber.Parse(value)
 	case "abortScaleDownDelay":
 		var n int
-		n, err = number(value)
+		n, err = maxNumber.Parse(value)
 		spec.AbortScaleDownDelaySeconds = &n
 	case "progressDeadline":
-		spec.ProgressDeadlineSeconds, err = number(value)
+		spec.ProgressDeadlineSeconds, err = maxNumber.Parse(value)
 	case "progressDeadlineAbort":
 		spec.ProgressDeadlineAbort, err = strconv.ParseBool(value)
 	case "maxSurge", "maxUnavailable":
 		var n int
-		n, err = number(value)
+		n, err = maxNumber.Parse(value)
 		if key == "maxSurge" {
 			spec.MaxSurge = &n
 		} else {
@@ -241,7 +162,7 @@ func setBlueGreen(spec *rollouts.Spec, value string) error {
 		n := 0
 		if has {
 			var err error
-			if n, err = number(text); err != nil {
+			if n, err = maxNumber.Parse(text); err != nil {
 				return err
 			}
 		}
@@ -267,7 +188,7 @@ func parseThreshold(value string) (*rollouts.Threshold, error) {
 		return nil, fmt.Errorf("%q is neither pods:N nor percent:N", value)
 	}
 	var err error
-	t.Value, err = number(n)
+	t.Value, err = maxNumber.Parse(n)
 	return &t, err
 }
 
@@ -306,16 +227,16 @@ func parseStep(word string) (rollouts.Step, error) {
 	case word == "header=off":
 		return rollouts.Step{Header: rollouts.HeaderRemoved}, nil
 	case key == "pause":
-		n, err := number(strings.TrimSuffix(value, "s"))
+		n, err := maxNumber.Parse(strings.TrimSuffix(value, "s"))
 		return rollouts.PauseFor(n), err
 	case key == "scale" && strings.HasSuffix(value, "%"):
-		n, err := number(strings.TrimSuffix(value, "%"))
+		n, err := maxNumber.Parse(strings.TrimSuffix(value, "%"))
 		return rollouts.ScaleToWeight(n), err
 	case key == "scale":
-		n, err := number(value)
+		n, err := maxNumber.Parse(value)
 		return rollouts.ScaleTo(n), err
 	}
-	n, err := number(word)
+	n, err := maxNumber.Parse(word)
 	if err != nil || n > 100 {
 		return rollouts.Step{}, bad
 	}
@@ -334,7 +255,7 @@ func parseOptions(words []string) (rollouts.RollbackOptions, error) {
 		case "promote-pauses":
 			o.PromotePauses = true
 		case "abort", "stable-available":
-			n, err := number(value)
+			n, err := maxNumber.Parse(value)
 			if err != nil {
 				return o, fmt.Errorf("%s: %w", key, err)
 			}
@@ -358,7 +279,7 @@ func parseSets(words []string) ([]rollouts.ReplicaSet, error) {
 		if len(parts) < 2 || len(parts) > 3 || len(parts) == 3 && parts[2] != "experiment" {
 			return nil, fmt.Errorf("%q is not version:second[:experiment]", word)
 		}
-		born, err := number(parts[1])
+		born, err := maxNumber.Parse(parts[1])
 		if err != nil {
 			return nil, err
 		}

@@ -36,7 +36,7 @@ func compileHistory(word string, rest []string) (runFunc, error) {
 			return nil
 		}, nil
 	case word == "partition" && len(rest) == 1:
-		n, err := number(rest[0])
+		n, err := maxNumber.Parse(rest[0])
 		return func(s *state) error { s.set.Spec.Partition = n; s.changed(); return nil }, err
 	case slices.Contains(podEvents, statefulset.Kind(word)):
 		return compileEvents(statefulset.Kind(word), rest)
