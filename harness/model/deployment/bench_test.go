@@ -2,7 +2,7 @@ package deployment
 
 import "testing"
 
-// BenchmarkSteps is a pass of the controller in the middle of a rollout.
+// BenchmarkSteps measures one reconcile in the middle of a rollout.
 func BenchmarkSteps(b *testing.B) {
 	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
 	v := NewView(s,
@@ -17,7 +17,7 @@ func BenchmarkSteps(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "passes/s")
 }
 
-// BenchmarkExplore is all rollouts with the default fenceposts.
+// BenchmarkExplore measures exploring all rollouts with the default maxSurge and maxUnavailable.
 func BenchmarkExplore(b *testing.B) {
 	for _, bb := range []struct {
 		name     string
@@ -33,7 +33,7 @@ func BenchmarkExplore(b *testing.B) {
 	}
 }
 
-// BenchmarkChecker is a version of a ReplicaSet that is recorded.
+// BenchmarkChecker measures checking one recorded ReplicaSet version.
 func BenchmarkChecker(b *testing.B) {
 	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
 	trace, err := Play(s, DeployAt("v2"))

@@ -10,26 +10,25 @@ import (
 	"pgregory.net/rapid"
 )
 
-// lagging is a world in which the controller sees old prefixes, its writes succeed one by
-// one or meet a conflict, and pods come and go meanwhile. stored is what a recorder sees:
-// versions of ReplicaSets and of the spec, in one order.
+// lagging simulates a controller with stale caches. Its writes succeed or conflict one by one while
+// pods change. stored holds what a recorder sees: all ReplicaSet and spec versions in order.
 type lagging struct {
 	rand   *rand.Rand
 	specs  []Spec
 	events []Event
 	sets   []ReplicaSet // now
 	stored []any        // Spec, Event, restart
-	seen   int          // events that the controller has
+	seen   int          // number of events in the controller's cache
 	seenS  int
 
-	pending []Scale // the rest of a running pass
+	pending []Scale // remaining writes of the current reconcile
 	view    View
-	read    map[string]int // index of the event that a pass's next write of a ReplicaSet is based on
+	read    map[string]int // per ReplicaSet, the event that the next write is based on
 }
 
 type restart struct{}
 
-// between is an even choice; rapid's own ranges prefer their lower end.
+// between draws uniformly; rapid's own ranges favour small values.
 func (w *lagging) between(a, b int) int { return a + w.rand.IntN(b-a+1) }
 
 func (w *lagging) setSpec(s Spec) {
@@ -44,7 +43,7 @@ func (w *lagging) store(r ReplicaSet) {
 	w.sets = apply(w.sets, e)
 }
 
-// last is the index of the newest of the first n events that is of a ReplicaSet; -1 for none.
+// last returns the index of a ReplicaSet's newest event among the first n, or -1.
 func (w *lagging) last(name string, n int) int {
 	for i := n - 1; i >= 0; i-- {
 		if w.events[i].Name == name {
@@ -54,7 +53,7 @@ func (w *lagging) last(name string, n int) int {
 	return -1
 }
 
-// startPass reads the caches, which may have caught up a bit.
+// startReconcile reads the caches, which may have advanced.
 func (w *lagging) startPass() {
 	w.seen = w.between(w.seen, len(w.events))
 	w.seenS = w.between(w.seenS, len(w.specs)-1)
@@ -70,7 +69,7 @@ func (w *lagging) startPass() {
 	w.pending = Reconcile(w.view)
 }
 
-// writeOne sends the next write of the pass; a conflict ends it.
+// writeOne sends the next write. A conflict ends the reconcile.
 func (w *lagging) writeOne() {
 	s := w.pending[0]
 	w.pending = w.pending[1:]
@@ -178,7 +177,7 @@ func TestCheckerAcceptsWhatALaggingControllerWrites(t *testing.T) {
 	})
 }
 
-// One size changed by more than any bound allows is found, wherever it is.
+// The checker finds a size beyond all bounds at any position in the history.
 func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		stored := drawHistory(t)
@@ -207,7 +206,7 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 	})
 }
 
-// up is a complete v1, and an update to v2 that is applied.
+// up sets up a fully available v1 and applies an update to v2.
 func updating(replicas int) (*Checker, func(name string, replicas, pods, available int) error) {
 	s := Spec{Replicas: replicas, Surge: Percent(25), Unavailable: Percent(25), Template: "v1"}
 	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas, Desired: replicas, Max: s.Most()})
@@ -257,8 +256,7 @@ func TestCheckerNamesTheIllegalWrite(t *testing.T) {
 	}
 }
 
-// The controller may act on what was true a moment ago, but not on what an own version of
-// the ReplicaSet has overtaken.
+// The controller may act on stale data about other ReplicaSets, but not about the one it writes.
 func TestCheckerAllowsAnOldViewOfOthersButNotOfTheWrittenOne(t *testing.T) {
 	_, observe := updating(10)
 	must := func(err error) {
@@ -273,13 +271,13 @@ func TestCheckerAllowsAnOldViewOfOthersButNotOfTheWrittenOne(t *testing.T) {
 	must(observe("v2", 5, 0, 0))
 	must(observe("v2", 5, 5, 1))
 	must(observe("v2", 5, 5, 2))
-	must(observe("v1", 7, 8, 8)) // by the version of v2 with one available pod
+	must(observe("v1", 7, 8, 8)) // based on the version of v2 with one available pod
 	if err := observe("v1", 5, 8, 8); err == nil {
 		t.Error("two more went for the one pod that is left")
 	}
 }
 
-// Two writes to one ReplicaSet in a pass: an unavailable pod, then an available one.
+// One reconcile can write a ReplicaSet twice: to remove an unavailable pod, then an available one.
 func TestCheckerAcceptsTwoWritesOfOnePass(t *testing.T) {
 	c := NewChecker(Spec{Replicas: 10, Unavailable: Int(2), Template: "v2"},
 		ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 9, Desired: 10, Max: 10},
@@ -291,8 +289,8 @@ func TestCheckerAcceptsTwoWritesOfOnePass(t *testing.T) {
 	}
 }
 
-// A pass that follows from an old version of the Deployment is legal, until a write proves
-// that a newer one was seen.
+// A reconcile of an old Deployment version is legal until a write proves that the controller saw a
+// newer one.
 func TestCheckerForgetsVersionsOfTheDeploymentThatAreProvenOld(t *testing.T) {
 	c, observe := updating(10)
 	next := c.specs[len(c.specs)-1]
@@ -300,11 +298,11 @@ func TestCheckerForgetsVersionsOfTheDeploymentThatAreProvenOld(t *testing.T) {
 	if err := c.SpecChanged(next); err != nil {
 		t.Fatal(err)
 	}
-	if err := observe("v2", 3, 0, 0); err != nil { // for 10
+	if err := observe("v2", 3, 0, 0); err != nil { // for 10 replicas
 		t.Fatal(err)
 	}
 	scaled := Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Replicas: 19, Pods: 10, Available: 10, Desired: 20, Max: 25}}
-	if err := c.Observe(scaled); err != nil { // for 20: 25 shared as 10 to 3
+	if err := c.Observe(scaled); err != nil { // for 20 replicas: 25 pods split 10 to 3
 		t.Fatal(err)
 	}
 	scaled.Replicas = 8

@@ -9,10 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// The whole cross product of replicas 0 to 60 with percentages 0 to 100 and integers 0 to
-// 10, in both fields, against the function that the controller calls. Each field is
-// rounded on its own, so that function is asked once for a value; the pairs are then
-// combined as ResolveFenceposts does.
+// This compares Fenceposts with the upstream rounding function for replicas 0 to 60, percentages 0
+// to 100 and integers 0 to 10 in both fields. Each field is rounded separately, so the function is
+// called once per value and the pairs are combined as in ResolveFenceposts.
 func TestFencepostsAreThoseOfIntOrString(t *testing.T) {
 	var values []IntOrPercent
 	for n := range 101 {

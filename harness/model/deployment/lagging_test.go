@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// playLagging is one update from a complete v1, or a rollover in its middle, by a
-// controller that sees old prefixes, with pods that are never lost.
+// simulateLagging runs an update from v1, or a rollover during that update, with stale caches and
+// no pod failures.
 func playLagging(seed uint64, rollover string) (spec Spec, least, most int) {
 	w := &lagging{rand: rand.New(rand.NewPCG(seed, 3))}
 	n := w.between(1, 10)
@@ -37,7 +37,7 @@ func playLagging(seed uint64, rollover string) (spec Spec, least, most int) {
 	return spec, least, most
 }
 
-// grow is pod without losses.
+// grow is like pod, but never makes a pod unavailable.
 func (w *lagging) grow() {
 	r := w.sets[w.between(0, len(w.sets)-1)]
 	switch {
@@ -54,9 +54,8 @@ func (w *lagging) grow() {
 	w.store(r)
 }
 
-// With one old ReplicaSet, however old the controller's view, the fenceposts hold: a write
-// needs the newest version of its own ReplicaSet, and an old version of the other one only
-// makes it careful.
+// With one old ReplicaSet, maxSurge and maxUnavailable hold for any cache lag. A write needs the
+// newest version of its own ReplicaSet, and a stale view of the other only makes it conservative.
 func TestOneUpdateKeepsTheFencepostsWhateverTheLag(t *testing.T) {
 	for seed := range uint64(3000) {
 		if s, least, most := playLagging(seed, ""); least < s.Least() || most > s.Most() {
@@ -65,8 +64,8 @@ func TestOneUpdateKeepsTheFencepostsWhateverTheLag(t *testing.T) {
 	}
 }
 
-// With a third version they are no invariants: a pass that misses its own last write to
-// v2 creates or grows v3 too much. A claim on a rollover must allow for it.
+// With a third version the limits can be exceeded: a reconcile that misses its own last write to v2
+// makes v3 too large. Claims about a rollover must allow for that.
 func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 	above, below := 0, 0
 	for seed := range uint64(6000) {
@@ -84,7 +83,7 @@ func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 	t.Logf("of 6000 rollovers with lag, %d were above and %d below a fencepost", above, below)
 }
 
-// Without lag they are, from any state that keeps them.
+// Without cache lag, the limits hold from any state that satisfies them.
 func TestEveryRolloverStaysBetweenTheFencepostsWithoutLag(t *testing.T) {
 	for replicas := range 7 {
 		for _, f := range [][2]IntOrPercent{{Percent(25), Percent(25)}, {Int(1), Int(1)}, {Int(2), Int(0)}, {Int(0), Int(2)}} {

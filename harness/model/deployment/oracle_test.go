@@ -16,15 +16,16 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
-// oracleViews is how many random views the model and the real controller are compared in.
+// oracleViews is the number of random views on which the model and the real controller are
+// compared.
 const oracleViews = 20_000
 
-// One pass of the model and one of the real controller write the same, in order, with the
-// same annotations. The controller is built from the module that drills use; its pass is
-// not exported, so the oracle links to it by name.
+// The model and the real controller must make the same writes, in the same order and with the same
+// annotations. The controller is built from the module that drills use. Its sync function is
+// unexported, so the oracle links to it by name.
 func TestReconcileIsThatOfTheRealController(t *testing.T) {
 	tier.Wide.Need(t)
-	// One of each minor version.
+	// Test one release of each minor version.
 	for _, release := range []string{"v1.31.4", "v1.32.3", "v1.33.4", pinned, "v1.35.4", "v1.36.3", "v1.37.2"} {
 		t.Run(release, func(t *testing.T) {
 			agreesWith(t, buildOracle(t, release))
@@ -74,7 +75,8 @@ func agreesWith(t *testing.T, oracle string) {
 	t.Logf("writes compared: %v", rules)
 }
 
-// ofRelease makes of the pinned go.mod one that leaves all but Kubernetes' own modules to the go command.
+// goModForRelease adapts the pinned go.mod so that the go command resolves everything but
+// Kubernetes' own modules.
 func ofRelease(pin []byte, release string) []byte {
 	var out []byte
 	for line := range bytes.Lines(pin) {
@@ -136,8 +138,8 @@ func oracleOutput(v View, scales []Scale) string {
 	return strings.Join(out, " ")
 }
 
-// randomViews are likely and unlikely ones: most are near a rollout, so that every branch
-// is taken often.
+// randomViews generates views that mostly resemble a real rollout, so that every branch is covered
+// often.
 func randomViews() []View {
 	r := rand.New(rand.NewPCG(1, 2))
 	var out []View

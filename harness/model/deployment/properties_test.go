@@ -38,8 +38,7 @@ func genView(t *rapid.T) View {
 	return NewView(s, sets...)
 }
 
-// Whatever the controller sees, it writes no negative sizes, and each write starts where
-// the one before left its ReplicaSet.
+// For any view, no size is negative and each write starts from the size that the previous one set.
 func TestAnyViewGivesSaneWrites(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := genView(t)
@@ -62,7 +61,7 @@ func TestAnyViewGivesSaneWrites(t *testing.T) {
 	})
 }
 
-// A played rollout stays between the fenceposts and ends complete.
+// A simulated rollout respects maxSurge and maxUnavailable and completes.
 func TestRolloutStaysBetweenTheFencepostsAndCompletes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 40)
@@ -76,7 +75,7 @@ func TestRolloutStaysBetweenTheFencepostsAndCompletes(t *testing.T) {
 	})
 }
 
-// Any moves in any order end complete once all pods may become available.
+// Any sequence of moves completes once all pods may become available.
 func TestAnyMovesSettle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 20)
@@ -110,8 +109,7 @@ func TestAnyMovesSettle(t *testing.T) {
 	})
 }
 
-// All rollouts, with pods in any order, stay between the fenceposts and can only end
-// complete.
+// For any pod order, a rollout respects maxSurge and maxUnavailable and completes.
 func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 10)
@@ -125,7 +123,7 @@ func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 	})
 }
 
-// Where Explore says that the order is unique, Play takes it.
+// If Explore reports a unique order, Simulate follows it.
 func TestPlayIsOneOfTheExplored(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 12)

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever is done, numbers are distinct, the current one is the highest, a template has
-// one revision, and after a rollout no more old ones are kept than the limit.
+// After any operations, revision numbers are distinct, the current one is the highest, each
+// template has one revision, and a finished rollout respects revisionHistoryLimit.
 func TestAnyHistoryKeepsItsInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := NewHistory("web", rapid.IntRange(-1, 3).Draw(t, "limit"))

@@ -59,7 +59,8 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 	}
 }
 
-// Two evictions at once share one allowance, whether or not the controller has looked.
+// Two concurrent evictions cannot use the same allowed disruption, whether or not the controller
+// has synced.
 func TestSecondEvictionAtOnceIsRefused(t *testing.T) {
 	budget, pods := minAvailable(2), []disruption.Pod{running("p1"), running("p2"), running("p3")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
@@ -98,8 +99,7 @@ func genBudget(t *rapid.T) disruption.Budget {
 	return b
 }
 
-// Evictions alone never take the ready pods below what the budget desires, and a drain
-// ends.
+// Evictions never take the ready pods below desiredHealthy, and a drain terminates.
 func TestEvictionsKeepWhatIsDesired(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := disruption.Drill{
@@ -122,7 +122,7 @@ func TestEvictionsKeepWhatIsDesired(t *testing.T) {
 	})
 }
 
-// The allowance is what is healthy beyond what is desired, and never negative.
+// disruptionsAllowed is currentHealthy minus desiredHealthy, and never negative.
 func TestAllowanceIsWhatIsHealthyBeyondDesired(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var pods []disruption.Pod

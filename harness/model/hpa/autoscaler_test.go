@@ -11,8 +11,7 @@ import (
 
 var newest, _ = RulesFor("newest")
 
-// at is a usage in percent of a target of 100 Mi, in the thousandths that the
-// controller computes with.
+// at converts a percentage of a 100 Mi target to a Usage in the controller's milli-units.
 func at(percent int) Usage {
 	const target = 1000 * 100 << 20
 	return Usage{Each: target / 100 * int64(percent), Target: target}
@@ -72,7 +71,7 @@ func TestTheEndsOfTheTolerance(t *testing.T) {
 func TestCalculateExternal(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		load, replicas, want int // the load in percent of what a pod is to carry
+		load, replicas, want int // load is a percentage of one pod's target
 	}{
 		"at the target":                             {1000, 10, 10},
 		"more, by half":                             {1500, 10, 15},
@@ -94,8 +93,8 @@ func TestCalculateExternal(t *testing.T) {
 	}
 }
 
-// What one version of argo-rollouts#4847's pods made of ten replicas stays: the highest
-// proposal counts.
+// The extra replica caused by a pod of another version (argo-rollouts#4847) stays, because the
+// highest recommendation wins.
 func TestSyncExternal(t *testing.T) {
 	t.Parallel()
 	load := func(percent int64) External { return External{Total: 10 * percent, Target: 1000} }
@@ -207,7 +206,7 @@ func TestSyncStaysInsideItsBounds(t *testing.T) {
 	})
 }
 
-// What is inside the tolerance keeps its size, whatever an update does to the pods.
+// Usage within the tolerance keeps the size, whatever an update does to the pods.
 func TestInsideTheToleranceNothingMoves(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -219,8 +218,8 @@ func TestInsideTheToleranceNothingMoves(t *testing.T) {
 	})
 }
 
-// With a reading missing, usage below the target never scales up. With none
-// missing it does: that is what TestExplore shows.
+// If a pod has no metrics, usage below the target never scales up. TestExplore shows that it can if
+// all pods have metrics.
 func TestMissingReadingsKeepTheDirection(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -233,7 +232,7 @@ func TestMissingReadingsKeepTheDirection(t *testing.T) {
 	})
 }
 
-// Whatever syncs an update is seen by, the size stays inside the envelope.
+// For any sequence of syncs during an update, the size stays within the envelope.
 func TestTheEnvelopeHolds(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

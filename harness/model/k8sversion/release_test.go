@@ -28,7 +28,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// Every release of Kubernetes that is known to build and run was read for every model.
+// The models must cover every Kubernetes release that is known to build and run.
 func TestKnownReleasesWereRead(t *testing.T) {
 	t.Parallel()
 	models := map[string]func(version string) bool{

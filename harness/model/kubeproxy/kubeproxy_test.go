@@ -34,7 +34,8 @@ func TestUsablePods(t *testing.T) {
 	}
 }
 
-// said are sayings, as "word ms". A round took since the "begins" before it is done.
+// logEntries builds entries from strings of the form "kind ms". A sync lasts from "begins" to the
+// following "done".
 func said(t *testing.T, all ...string) []Saying {
 	t.Helper()
 	var out []Saying
@@ -148,7 +149,7 @@ func TestLinesOfTheLog(t *testing.T) {
 	for _, c := range []struct {
 		line string
 		base time.Time
-		want string // empty: says nothing
+		want string // empty if the line is ignored
 	}{
 		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4" elapsed="35.2ms"`, november, "2026-11-30T09:59:02.123456Z done 35.2ms"},
 		{`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4"`, november, ""},

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestEveryBehaviourSaysWhereItIsWritten, and rules with all that differs are the others.
+// Every field of Rules names its source rule, and applying all differences to one Rules value gives
+// the other.
 func TestEveryBehaviourSaysWhereItIsWritten(t *testing.T) {
 	fields := reflect.TypeFor[Rules]()
 	for i := range fields.NumField() {

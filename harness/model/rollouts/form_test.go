@@ -10,7 +10,7 @@ import (
 
 func unknown(string) int { return 0 }
 
-// drawCommon draws a move that names versions by what they are.
+// drawCommon generates a move that refers to versions by role instead of by name.
 func drawCommon(t *rapid.T) func(*Machine) {
 	pods, seconds := rapid.IntRange(0, 5).Draw(t, "pods"), rapid.IntRange(1, 700).Draw(t, "seconds")
 	moves := map[string]func(*Machine){
@@ -56,8 +56,8 @@ func drawRollout(t *rapid.T) *Machine {
 	return m
 }
 
-// TestEqualFormsGoOnAlike: what a form leaves out decides nothing. Where a course comes to a
-// form again, both go on with the same moves.
+// State that the fingerprint omits must not affect behaviour. When two machines reach the same
+// fingerprint, the test applies the same moves to both.
 func TestEqualFormsGoOnAlike(t *testing.T) {
 	met, courses := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -87,7 +87,7 @@ func TestEqualFormsGoOnAlike(t *testing.T) {
 	}
 }
 
-// TestWhoWatchesChangesNothing, and sees in the end what is there.
+// Watching a machine does not change its behaviour, and the watcher sees the final state.
 func TestWhoWatchesChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawRollout(t)

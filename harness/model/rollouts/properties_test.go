@@ -172,7 +172,7 @@ func checkRow(t *rapid.T, spec Spec, row Row) {
 	}
 }
 
-// Without a window and without promotions by hand the weight never runs ahead of the step.
+// Without rollbackWindow or manual promotion, the weight never exceeds that of the current step.
 func TestWalkedWeightNeverExceedsTheStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
@@ -194,8 +194,8 @@ func TestWalkedWeightNeverExceedsTheStep(t *testing.T) {
 	})
 }
 
-// In the window, by Services and with a full stable, the canary takes the last setWeight
-// as soon as it has a pod.
+// Within rollbackWindow, with Service routing and a fully available stable version, the canary gets
+// the last setWeight as soon as it has one pod.
 func TestWindowTakesTheLastSetWeight(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
@@ -256,7 +256,7 @@ func TestVersion180HasNoStableGuard(t *testing.T) {
 	}
 }
 
-// Every branch and rule that a group has names a line.
+// Every branch and rule of a group has a source line.
 func TestEveryRuleIsRead(t *testing.T) {
 	for rule, place := range places {
 		for _, l := range lines {

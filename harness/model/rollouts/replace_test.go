@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// underWay is a canary of ten pods at its first pause.
+// pausedCanary returns a canary of ten pods at its first pause.
 func underWay(group Group, steps ...Step) (*Player, *Machine) {
 	p := Ramped(RulesForGroup(group), Spec{Replicas: 10, Steps: steps, ScaleDownDelaySeconds: 1})
 	p.Make(Deploy(V2))

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// course plays changes of the release after the first.
+// applyUpgrades starts at the first release and switches to each following one.
 func course(m Member, groups ...Group) []Effect {
 	life := NewLife(m, groups[0])
 	var out []Effect
@@ -72,7 +72,7 @@ func TestApplyingAgainRestartsWhatV18HasFilledIn(t *testing.T) {
 	}
 }
 
-// members are all that there can be.
+// allUpgradeTraits returns every possible combination of traits.
 func members(t *rapid.T) Member {
 	b := func(name string) bool { return rapid.Bool().Draw(t, name) }
 	m := Member{

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-// lagging is a set whose controller sees old versions of it, and whose pods do what they
-// like, also between two calls of one pass.
+// lagging simulates a controller with stale caches. Pods change at random, even between two calls
+// of one reconcile.
 type lagging struct {
 	t       *rapid.T
 	rules   Rules
@@ -20,7 +20,7 @@ type lagging struct {
 	now     snapshot
 	sets    []Set
 	moments []snapshot
-	seen    view // what the last pass saw
+	seen    view // the view of the last reconcile
 	history []Event
 }
 
@@ -37,7 +37,7 @@ func (l *lagging) setTo(set Set) {
 	l.history = append(l.history, Event{Kind: SetChanged, Set: &set})
 }
 
-// happens reports whether the API server did it.
+// apply applies an event and reports whether the API server accepted it.
 func (l *lagging) happens(e Event) bool {
 	if l.now.apply(e) != nil {
 		return false
@@ -47,7 +47,7 @@ func (l *lagging) happens(e Event) bool {
 	return true
 }
 
-// pass runs one pass over a view that is as old as it may be.
+// reconcile runs one reconcile on a randomly stale view.
 func (l *lagging) pass() {
 	l.seen.set = rapid.IntRange(l.seen.set, len(l.sets)-1).Draw(l.t, "set seen")
 	l.seen.moment = rapid.IntRange(l.seen.moment, len(l.moments)-1).Draw(l.t, "moment seen")
@@ -60,7 +60,7 @@ func (l *lagging) pass() {
 			n = len(actions)
 		}
 		if !l.calls(rapid.Permutation(actions[:n]).Draw(l.t, "batch")) {
-			return // a call failed: the pass ends
+			return // a failed call ends the reconcile
 		}
 		actions = actions[n:]
 	}
@@ -89,7 +89,7 @@ func (l *lagging) calls(batch []Action) bool {
 	return ok
 }
 
-// environment is one thing that the controller has no hand in.
+// environment applies one random change that the controller did not cause.
 func (l *lagging) environment() {
 	switch rapid.SampledFrom([]string{"ready", "ready", "ready", "gone", "gone", "unready", "failed", "hand", "template", "partition", "replicas"}).Draw(l.t, "move") {
 	case "ready":
@@ -145,7 +145,7 @@ func genRules(t *rapid.T) Rules {
 	return RulesForGroup(rapid.SampledFrom(Groups()).Draw(t, "group"))
 }
 
-// Whatever a controller does that reads old views is accepted.
+// The checker accepts every history of a controller with stale caches.
 func TestCheckerAcceptsEveryLaggingController(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rules := genRules(t)

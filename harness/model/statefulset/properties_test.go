@@ -26,7 +26,7 @@ func shuffled(t *rapid.T, rules Rules, spec Spec) *World {
 	return w
 }
 
-// waiting are the pods that have still to go or to become ready.
+// waiting returns the pods that are still terminating or not yet ready.
 func waiting(w *World) []Event {
 	var out []Event
 	for o := range 20 {
@@ -117,7 +117,7 @@ func TestPassSparesThePodsBelowThePartition(t *testing.T) {
 	})
 }
 
-// A lie about one action is found.
+// The checker rejects a history in which one action was altered.
 func TestCheckerRejectsChangedHistories(t *testing.T) {
 	w := NewWorld(RulesForGroup(Group134), Spec{Replicas: 4, Partition: 1}, Old)
 	w.Settle(never)
@@ -153,7 +153,7 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 	}
 }
 
-// A controller of one version is not one of another.
+// The checker rejects a history from a controller version that behaves differently.
 func TestCheckerTellsVersionsApart(t *testing.T) {
 	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: intorpercent.Share{Value: 2}}, Old)
 	w.Settle(never)

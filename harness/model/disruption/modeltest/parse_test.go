@@ -30,7 +30,7 @@ func TestParseErrorsCarryFileAndLine(t *testing.T) {
 	}
 }
 
-// A corpus that is wrong fails: the checks check something.
+// A case with a wrong expectation must fail.
 func TestWrongExpectationsAreFound(t *testing.T) {
 	for text, want := range map[string]string{
 		"at answer ready\n  code 429":       `x.test:3: code is "201", want "429"`,

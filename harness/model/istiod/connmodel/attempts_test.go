@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestAttemptsTakeTheirTime: what a machine takes for an attempt comes before an admission
-// and before the back-off after a refusal, and a connection's age runs from its acceptance.
+// An attempt's duration delays both the admission and the back-off after a rejection. A
+// connection's age starts at its acceptance.
 func TestAttemptsTakeTheirTime(t *testing.T) {
 	arrive := Plan{
 		Replicas: 1, Lifetime: Lifetime{10 * time.Second, ClosesOnGoAway}, Start: Equilibrium, Events: Arrive(100, 0, 0),
@@ -21,7 +21,7 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, Arrive(100, 0, 0)
 	held := arrive
 	held.Attempts = []Attempt{{Accepted: time.Second, Held: 2 * time.Second}}
-	burst := limited // both admissions, at 0 s and 1 s, are answered at 3 s
+	burst := limited // the admissions at 0 s and 1 s both get their response at 3 s
 	burst.Attempts = []Attempt{{Answer: 3 * time.Second}, {Admitted: time.Second, Answer: 2 * time.Second}}
 	unheard := Plan{Start: Equilibrium, Replicas: 1, BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
 		Leave(0, Cut(), 0), Arrive(100, 0, 0), []Event{{Kind: ReplicaReady, Unheard: time.Second}})}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// observe is a run of a plan as somebody would have read it.
+// observe returns one simulated run of a plan as observations.
 func observe(t testing.TB, plan Plan, seed uint64, m Metric) []Observation {
 	t.Helper()
 	s, err := NewSimulator(plan)
@@ -27,7 +27,7 @@ func observe(t testing.TB, plan Plan, seed uint64, m Metric) []Observation {
 	return out
 }
 
-// TestOtherRunsAreInside: each of the two limits lets 99.9 % of the runs pass.
+// Each of the two tolerance limits accepts 99.9 % of the runs.
 func TestOtherRunsAreInside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
 	plan.Readings = Every(2*time.Second, 100*time.Second)
@@ -54,8 +54,9 @@ func TestOtherRunsAreInside(t *testing.T) {
 	}
 }
 
-// Of 20,000 other runs none is outside by more than chance. The two limits of 10,000 runs let
-// two in a thousand out at most, which are 40 ± 11 here, and no fewer than one of them does, 20 ± 8.
+// None of 20,000 further runs is outside by more than chance. With 10,000 runs, the two limits
+// together reject at most 0.2 % (40 ± 11 runs here) and at least as many as one limit does (20 ±
+// 8).
 func TestHowManyOtherRunsAreOutside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
 	plan.Events, plan.Readings = nil, Every(time.Second, 10*time.Second)
@@ -113,7 +114,8 @@ func TestAnotherFleetIsOutside(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// After the loss most connections begin together anyway: one run hardly tells the start.
+		// After the loss most connections have the same age anyway, so one run barely reveals the
+		// Start mode.
 		if outcome.Inside || outcome.Chance != (name == "started together") || !strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
 			t.Errorf("a fleet %s: %v", name, outcome)
 		}
@@ -158,8 +160,8 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 	}
 }
 
-// TestWhatNeverDiffers: all connections are there at 0 in every run. One that is missing
-// is off by one connection's worth, not infinitely.
+// Every run has all connections at time 0, so the variance is zero. One missing connection must
+// give a finite distance.
 func TestWhatNeverDiffers(t *testing.T) {
 	plan := referencePlans()["scale-out-3-to-6"]
 	plan.Readings = []time.Duration{0}

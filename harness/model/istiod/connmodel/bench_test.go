@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/measure"
 )
 
-// incidentPlan is the incident's size: 20 of 24 replicas leave 862 connections.
+// incidentPlan returns a plan of the incident's size: 862 connections, and 20 of 24 replicas leave.
 func incidentPlan(age, until time.Duration) Plan {
 	return Plan{
 		Connections: 862, Replicas: 24, Lifetime: Lifetime{age, WaitsForCut}, Start: Equilibrium,
@@ -21,7 +21,7 @@ var benchmarkPlans = []struct {
 	age, until time.Duration
 }{{"15m", 15 * time.Minute, 20 * time.Minute}, {"60s", time.Minute, 4 * time.Minute}}
 
-// BenchmarkRun is one path of the incident, a reading each second.
+// BenchmarkRun measures one simulation of the incident, with a reading each second.
 func BenchmarkRun(b *testing.B) {
 	for _, bb := range benchmarkPlans {
 		b.Run(bb.name, func(b *testing.B) {
@@ -45,7 +45,7 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// BenchmarkBands is 1,000 of them and all their bands.
+// BenchmarkBands measures 1,000 simulations and the computation of all bands.
 func BenchmarkBands(b *testing.B) {
 	for _, bb := range benchmarkPlans {
 		b.Run(bb.name, func(b *testing.B) {

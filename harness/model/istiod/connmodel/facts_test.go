@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// plateau is the highest mean CoV, and until when, in minutes, it is above four fifths of
-// that.
+// plateau returns the highest mean CoV, and until which minute the CoV stays above 80 % of it.
 func plateau(b *Bands) (peak, until float64) {
 	curve := b.Curve(CoV)
 	for _, band := range curve {
@@ -22,8 +21,8 @@ func plateau(b *Bands) (peak, until float64) {
 	return peak, until
 }
 
-// halfSecond is the back-off with which the tables were simulated: their clients began it
-// anew after the gap.
+// halfSecond is the back-off used for the expected values, whose clients restarted it after the
+// reconnect gap.
 func halfSecond() BackOff { return BackOff{EnvoyGap, 30 * time.Second} }
 
 func TestMassLossOfTheIncidentsSize(t *testing.T) {
@@ -49,8 +48,8 @@ func TestMassLossOfTheIncidentsSize(t *testing.T) {
 	}
 }
 
-// TestTheRequestLimitAsAKnob: a low limit keeps orphans waiting until there are
-// replacements to choose, which makes the fleet less uneven.
+// A low request limit keeps orphans waiting until replacements are Ready, which reduces the
+// imbalance.
 func TestTheRequestLimitAsAKnob(t *testing.T) {
 	m := MassLoss{Connections: 862, Replicas: 24, Lost: 20, Back: 20, ReadyAfter: 20 * time.Second, Lifetime: waiting(15 * time.Minute)}
 	for _, c := range []struct{ limit, cov, spread, at30, at60 float64 }{
@@ -65,7 +64,7 @@ func TestTheRequestLimitAsAKnob(t *testing.T) {
 	}
 }
 
-// TestCompressedDrills are tables of 60 simulated runs, in whole percents.
+// The expected values come from 60 simulated runs, in whole percent.
 func TestCompressedDrills(t *testing.T) {
 	together := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: waiting(time.Minute)}.Plan()
 	together.Start = Together
@@ -88,9 +87,9 @@ func TestCompressedDrills(t *testing.T) {
 	}
 }
 
-// TestAFleetThatGrows: connections and replicas come over five minutes. The end counts
-// from the last replica. The tables have a peak of 30 to 40 % over several durations, and an
-// end at the last reading above the floor, which is later than the first of five below.
+// Connections and replicas arrive over five minutes, and the end counts from the last replica. The
+// reference values peak at 30 to 40 % for several durations. They end at the last reading above the
+// baseline, which is later than the first of five even readings.
 func TestAFleetThatGrows(t *testing.T) {
 	for age, want := range map[time.Duration]float64{15 * time.Minute: 13.5, 30 * time.Minute: 27} {
 		over := 5 * time.Minute
@@ -109,8 +108,7 @@ func TestAFleetThatGrows(t *testing.T) {
 	}
 }
 
-// TestTheGraceDoesNotScale: half the age is not half the time, unless clients close on
-// GOAWAY.
+// Halving the age does not halve the rebalancing time, unless clients close on GOAWAY.
 func TestTheGraceDoesNotScale(t *testing.T) {
 	for grace, want := range map[time.Duration][2]time.Duration{WaitsForCut: {77 * time.Second, 44 * time.Second}, ClosesOnGoAway: {66 * time.Second, 33 * time.Second}} {
 		for i, age := range []time.Duration{time.Minute, 30 * time.Second} {

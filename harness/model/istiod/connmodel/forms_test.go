@@ -37,7 +37,8 @@ func TestSteadyState(t *testing.T) {
 		near(t, "rate", f.ReconnectRate(), c.rate, 0.006)
 		near(t, "floor", f.Floor(), c.floor, 0.0006)
 		near(t, "spread", f.FloorSpread(), c.spread, 0.0012)
-		// The fullest and the emptiest were simulated; the normal form is off by so much.
+		// The expected maximum and minimum were simulated; the tolerance covers the normal
+		// approximation's error.
 		near(t, "max/mean", f.MaxOverMean(), c.most, 0.025)
 		near(t, "min/mean", f.MinOverMean(), c.mn, 0.025)
 	}

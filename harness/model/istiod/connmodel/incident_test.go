@@ -8,7 +8,7 @@ import (
 
 func TestIncidentIsWhatTheModelSays(t *testing.T) {
 	want := map[string]struct {
-		model   string // is in what the model says
+		model   string // expected substring of Remark.Model
 		opinion Opinion
 	}{
 		"highest CoV after the loss":                     {"7.6 replicas", Explained},
@@ -56,10 +56,10 @@ func TestIncidentHasValidInputs(t *testing.T) {
 	near(t, "peak of the carriers that it implies", i.Loss.Peak(), i.Peak, 1e-9)
 }
 
-// TestIncidentSimulated is one way in which the incident can have gone: ten replicas and
-// nine more half a minute later, a replacement each 8 s. Seen were a CoV of 146.5 % for
-// about 15 minutes. Even again it is earlier here than after the 19.2 minutes seen, whose
-// last orphans came back after two and a half.
+// This simulates one plausible timeline: ten replicas leave, nine more follow 30 s later, and a
+// replacement arrives every 8 s. The incident had a CoV of 146.5 % for about 15 minutes. The
+// simulation rebalances before the observed 19.2 minutes, because the incident's last orphans took
+// 2.5 minutes to reconnect.
 func TestIncidentSimulated(t *testing.T) {
 	events := append(Leave(0, Cut(), First(10)...), Leave(30*time.Second, Cut(), First(19)[10:]...)...)
 	events = append(events, Ready(Spaced(19, 8*time.Second, 19*8*time.Second)...)...)

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// TestRealFleets holds what real istiods did (1.31 of August 2026, GOMAXPROCS 1,
-// age 60 s, clients that wait for the cut) against the bands, with the times at which the
-// replicas were seen Ready and the limit in force: one run of each drill, 1,000 simulated.
+// This compares one real run of each drill with the bands of 1,000 simulated runs, using the
+// observed Ready times and the actual request limit. The real runs used istiod 1.31 (August 2026),
+// GOMAXPROCS 1, an age of 60 s and clients that wait for the server to close.
 //
-// The first is the farthest off, 1.8 standard deviations throughout: its sampler was up to
-// 0.8 s late, and its orphans were admitted later than the model's.
+// The first run deviates most, by 1.8 standard deviations on average: its sampler was up to 0.8 s
+// late, and its orphans were admitted later than in the model.
 func TestRealFleets(t *testing.T) {
 	ready := func(n int, from, to float64) []Event { return Ready(Spaced(n, at(from), at(to))...) }
 	for _, c := range []struct {
@@ -21,8 +21,8 @@ func TestRealFleets(t *testing.T) {
 		events  [][]Event
 		t       []float64
 		cov     []float64 // percent
-		even    float64   // seconds; this and what follows is 0 where it was not told
-		p99     float64   // seconds of an orphan without a replica
+		even    float64   // seconds; this and the following fields are 0 if not measured
+		p99     float64   // 99th percentile of the orphans' outages, in seconds
 		most    float64   // seconds
 		refused float64
 	}{
@@ -34,7 +34,7 @@ func TestRealFleets(t *testing.T) {
 			[]float64{10, 16, 25, 30, 45, 60, 65, 70, 77, 80, 85, 90}, []float64{5, 5.5, 110, 92, 70, 59, 55, 51, 35, 28, 17, 11}, 84, 0, 50, 1621},
 		{"3 to 6", 300, 3, 20, [][]Event{Ready(0, 0, 0)},
 			[]float64{0, 15, 30, 45, 54, 60, 65, 70, 77, 85}, []float64{101, 75, 50, 31, 24, 13, 15.5, 15.6, 13.7, 9}, 0, 0, 0, 0},
-		// From 72 s on the machine stalled, and with it the clients: not the fleet's doing.
+		// From 72 s on, the machine and its clients stalled for unrelated reasons.
 		{"20 of 24 lost, limit 20", 862, 24, 20, [][]Event{Leave(0, Cut(), First(20)...), ready(20, 26.6, 30.1)},
 			[]float64{6, 8, 10, 20, 32, 40, 50, 60, 65, 67, 69, 71}, []float64{5.4, 3.8, 3.3, 2.6, 222, 219, 213, 208, 203, 200, 188, 172}, 84, 0, 0, 0},
 	} {

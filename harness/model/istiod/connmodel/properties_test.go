@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawPlan is any small fleet, with any events that Validate lets pass.
+// drawPlan generates a small valid plan with random events.
 func drawPlan(t *rapid.T) Plan {
 	second := func(name string, most int) time.Duration {
 		return time.Duration(rapid.IntRange(0, most*10).Draw(t, name)) * time.Second / 10
@@ -43,7 +43,7 @@ func drawPlan(t *rapid.T) Plan {
 	return p
 }
 
-// drawRules are any that Validate lets pass: behind what there is, or ahead of it.
+// drawRules generates valid rules that may lag behind or run ahead of the replicas.
 func drawRules(t *rapid.T, p Plan) []Rules {
 	ready := make([]time.Duration, p.Replicas)
 	for _, e := range p.sorted() {
@@ -65,7 +65,7 @@ func drawRules(t *rapid.T, p Plan) []Rules {
 	return out
 }
 
-// standing is what a plan alone says of a time: replicas Ready and connections there are.
+// standing returns the Ready replicas and the connections that the plan implies at a given time.
 func standing(p Plan, at time.Duration) (ready, connections int) {
 	ready, connections = p.Replicas, p.Connections
 	for _, e := range p.Events {
@@ -112,7 +112,7 @@ func TestEveryConnectionIsSomewhere(t *testing.T) {
 	})
 }
 
-// checkCounts holds the running sums against the connections one by one.
+// checkCounts compares the running sums with a count of the individual connections.
 func checkCounts(t *rapid.T, s *Simulator, last Reading) {
 	counts := make([]int, s.known)
 	for i := range s.arrived {

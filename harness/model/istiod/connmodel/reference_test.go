@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Runs of this simulator against the reference's. A difference of the means is judged by
-// the standard error of both; 4.5 of them come by chance in one of 150,000 comparisons.
+// Parameters for comparing this simulator with the reference one. Means are compared in combined
+// standard errors; 4.5 of them occur by chance once in 150,000 comparisons.
 const (
 	referenceRuns   = 300
 	referenceErrors = 4.5
@@ -119,7 +119,7 @@ func TestSimulatorAgreesWithAnIndependentOne(t *testing.T) {
 	}
 }
 
-// connectsPerSecond is how many seconds a reading's connects are of.
+// connectsPerSecond returns the number of seconds that a reading's connects cover.
 func connectsPerSecond(readings []time.Duration, i int) float64 {
 	if i == 0 {
 		return readings[0].Seconds()

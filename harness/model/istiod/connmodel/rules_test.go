@@ -38,8 +38,7 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 	}
 }
 
-// TestRulesThatLag: one of two replicas leaves 5 s after 0, and rules go on to lead to it
-// until 15 s.
+// One of two replicas leaves at 5 s, and the rules keep routing to it until 15 s.
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
 	plan := func(how Departure, rules ...Rules) Plan {
@@ -49,7 +48,7 @@ func TestRulesThatLag(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		plan        Plan
-		least, most float64 // of the longest outage
+		least, most float64 // bounds of the longest outage
 	}{
 		{"nobody chooses it when they do not lag", plan(Cut(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
 		{"it refuses, and who backs off tries again", plan(Departure{Stops: Span{at(20), at(20)}}, lag...), 2, 40},
@@ -72,8 +71,8 @@ func TestRulesThatLag(t *testing.T) {
 	}
 }
 
-// TestWhatIsLedToALeavingReplicaIsCutWithIt: its connections wait for the cut, and so do
-// those that it still accepts, which are served meanwhile.
+// A leaving replica keeps serving its existing and newly accepted connections until it closes them
+// all.
 func TestWhatIsLedToALeavingReplicaIsCutWithIt(t *testing.T) {
 	plan := Plan{
 		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap, Rules: []Rules{since(0, 0, 0), since(10, 10, 1)},

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// squares is the mean of the squared CoV over runs, with its standard error. It is what
-// the closed forms give exactly: counts are multinomial.
+// squares returns the mean squared CoV over the runs and its standard error. The closed formulas
+// give this value exactly, because the counts are multinomial.
 func squares(b *Bands, reading int) (mean, stderr float64) {
 	values := newSample(nil, 0)
 	for _, v := range b.column(CoV, reading) {
@@ -18,7 +18,7 @@ func squares(b *Bands, reading int) (mean, stderr float64) {
 	return values.Mean(), values.SD() / math.Sqrt(float64(len(values.Values)))
 }
 
-// within4 holds a square against its form with four standard errors of 1,000 runs.
+// within4 checks that a mean square matches its formula within four standard errors of 1,000 runs.
 func within4(t *testing.T, b *Bands, form func(time.Duration) float64) {
 	t.Helper()
 	for i, at := range b.Plan.Readings {
@@ -78,8 +78,8 @@ func TestTheEchoComesAgain(t *testing.T) {
 	plan := referencePlans()["mass-loss-no-limit"]
 	plan.Gap, plan.Readings = 0, []time.Duration{at(2), at(64), at(65), at(77), at(130), at(154)}
 	rates := simulate(t, plan, 1000).Curve(Connects)
-	// Wave and survivors' connections, by the closed forms. The second wave is the first
-	// one folded with the jitter again: all of it is within twice the bounds.
+	// The formulas give the wave plus the survivors' connections. The second wave is the first
+	// convolved with the jitter, so it lies within twice the bounds.
 	near(t, "dead time", rates[1].Mean, m.DeadRate(), 0.1)
 	near(t, "first wave", rates[3].Mean, m.WaveRate()+m.DeadRate(), 0.6)
 	if second := rates[5].Mean; second < 2*m.Fleet().ReconnectRate() || second > rates[3].Mean {
@@ -92,7 +92,7 @@ func TestHowOrphansLearn(t *testing.T) {
 		name        string
 		how         Departure
 		grace       time.Duration
-		least, most float64 // of the outages, seconds
+		least, most float64 // bounds of the outages, in seconds
 	}{
 		{"a cut is noticed at once", Cut(), WaitsForCut, 0, 0.5},
 		{"a drained replica holds those that wait for the cut", Drain(10 * time.Second), WaitsForCut, 0, 10.5},
@@ -130,7 +130,7 @@ func TestWhenAFleetIsEvenAgain(t *testing.T) {
 	plan := referencePlans()["mass-loss-no-limit"]
 	plan.Readings = Every(time.Second, 2*time.Minute)
 	b := simulate(t, plan, 300)
-	// Simulated before: 76, 77 and 78 s; a real fleet: 78 s.
+	// Earlier simulations gave 76, 77 and 78 s, and a real run 78 s.
 	for p, want := range map[float64]float64{0.1: 76, 0.5: 77, 0.9: 78} {
 		got, ok := b.Even.Quantile(p)
 		near(t, "even again", got, want, 1)
@@ -273,8 +273,7 @@ func TestARunTakesNoMemory(t *testing.T) {
 	}
 }
 
-// TestBackOffBeginsAnew: a client that was refused often and then served is as fast as
-// any other when it loses its replica again.
+// A successful connection resets the back-off, even after many rejections.
 func TestBackOffBeginsAnew(t *testing.T) {
 	b := simulate(t, Plan{
 		Connections: 60, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap,

@@ -8,17 +8,16 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 )
 
-// kernel plays bandwidth control as kernel/sched/fair.c has it (Linux 6.18), in steps
-// of a tenth of a millisecond: a pool that is refilled each period, slices that CPUs
-// take and keep, all but 1 ms given back by those that go idle, and CPUs that wait.
-// Overruns are noticed every tick.
+// kernel simulates the CFS bandwidth control of kernel/sched/fair.c (Linux 6.18) in steps of 0.1
+// ms. The quota is refilled each period, CPUs take and keep slices of it, and idle CPUs return all
+// but 1 ms. Overruns are noticed at each tick.
 type kernel struct {
 	limit cpumodel.Limit
 	cpus  []cpu
 
-	pool, left time.Duration // of the quota, and until the period ends
+	pool, left time.Duration // remaining quota, and time until the period ends
 	active     bool          // the timer runs
-	asked      bool          // in this period
+	asked      bool          // CPU time was requested in this period
 	cpumodel.Count
 }
 
@@ -37,7 +36,7 @@ func newKernel(limit cpumodel.Limit, cpus int) *kernel {
 	return &kernel{limit: limit, cpus: make([]cpu, cpus), pool: limit.Quota()}
 }
 
-// advance plays one step in which the CPUs of wants have something to run.
+// advance simulates one step in which the CPUs in wants have work.
 func (k *kernel) advance(wants []bool) {
 	for i := range k.cpus {
 		c := &k.cpus[i]
@@ -108,7 +107,7 @@ func (k *kernel) end() {
 	k.asked = true
 }
 
-// load is bursts on some CPUs with pauses between.
+// load generates bursts of work on some CPUs, with pauses between them.
 type load struct {
 	rng   *rand.Rand
 	until []time.Duration
@@ -131,7 +130,7 @@ func (l *load) at(t time.Duration) []bool {
 	return l.busy
 }
 
-// The bounds must hold for whatever a program does, over any stretch of it.
+// The bounds must hold for any workload and any time span.
 func TestBoundsHoldForAnyLoad(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -176,8 +175,8 @@ func between(a, b cpumodel.Count) cpumodel.Count {
 	return cpumodel.Count{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
 }
 
-// An idle group's periods are not counted, and a steady use of just its limit is
-// never throttled: that is why use says nothing from below.
+// An idle cgroup's periods are not counted, and steady use at the limit is never throttled. Usage
+// therefore gives no lower bound on throttling.
 func TestIdleAndSteadyGroups(t *testing.T) {
 	t.Parallel()
 	idle := newKernel(600, 2)

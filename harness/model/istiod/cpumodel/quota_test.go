@@ -75,8 +75,8 @@ func TestABurstTakesWhatTheLimitLeaves(t *testing.T) {
 	}
 }
 
-// A use of 17.4 ms a period beside 30.9 % of throttled periods of 60 ms looks like a
-// contradiction, and is none: not even on two CPUs.
+// Using 17.4 ms of a 60 ms quota per period is consistent with 30.9 % throttled periods, even on
+// two CPUs.
 func TestUseAndThrottlingOfTheIncidentFit(t *testing.T) {
 	t.Parallel()
 	minute := cpumodel.Count{Span: time.Minute, Use: 10440 * ms, Periods: 600, Throttled: 185}

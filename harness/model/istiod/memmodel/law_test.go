@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 )
 
-// law is one that tests make measurements of.
+// law is a known formula from which the tests generate measurements.
 type law [4]float64
 
 func (l law) at(x memmodel.Load) float64 {
@@ -20,10 +20,10 @@ func (l law) at(x memmodel.Load) float64 {
 	return l[0] + l[1]*float64(x.Endpoints) + l[2]*n + l[3]*n*float64(x.Visible)
 }
 
-// typical is about what istiod takes.
+// typical approximates a real istiod's memory use.
 var typical = law{116e6, 2000, 88e3, 400}
 
-// grid is that of the drill.
+// grid holds the loads that the drill measures.
 func grid() []memmodel.Load {
 	var out []memmodel.Load
 	for _, endpoints := range []int{0, 500, 2000, 8000} {
@@ -82,8 +82,8 @@ func TestTheExponentIsTheOneOfTheLeastScatter(t *testing.T) {
 	}
 }
 
-// Of measurements that scatter as the model has it, so many coefficients and so many
-// further measurements lie inside their intervals as the level says.
+// If the measurements scatter as the model assumes, the intervals cover the coefficients and
+// further measurements as often as the level specifies.
 func TestIntervalsHoldWhatTheyPromise(t *testing.T) {
 	t.Parallel()
 	const runs, level, scatter = 2000, 0.9, 0.05
@@ -104,8 +104,8 @@ func TestIntervalsHoldWhatTheyPromise(t *testing.T) {
 			}
 		}
 	}
-	// Four standard deviations of a share of 2000, and what dividing by values that
-	// scatter themselves takes off.
+	// The margin is four standard deviations for 2,000 trials, plus the bias from dividing by noisy
+	// values.
 	const low, high = 0.85, 0.93
 	for name, n := range map[string]int{"a further measurement": inside, "base": terms[0], "per endpoint": terms[1], "per connection": terms[2], "per pair": terms[3]} {
 		if share := float64(n) / runs; share < low || share > high {

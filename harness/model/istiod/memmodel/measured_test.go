@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 )
 
-// measurements are what runs on the grid would have measured.
+// measurements returns synthetic measurements for the grid.
 func measurements(peak law) []memmodel.Measurement {
 	live := law{14e6, 900, 24e3, 20}
 	var out []memmodel.Measurement
@@ -48,8 +48,7 @@ func TestEachQuantityHasALawOfItsOwn(t *testing.T) {
 	}
 }
 
-// What is committed must be measurements: none of them nothing, and peaks no less than
-// what they are peaks of.
+// The committed measurements must be non-zero, and no peak may be below the value that it bounds.
 func TestCommittedMeasurementsAreSound(t *testing.T) {
 	t.Parallel()
 	all, err := memmodel.Measurements()

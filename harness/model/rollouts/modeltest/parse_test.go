@@ -54,7 +54,7 @@ func TestCheckNamesFileLineAndVersion(t *testing.T) {
 	}
 }
 
-// FuzzParse: a corpus file never panics the parser, and its errors have a position.
+// FuzzParse checks that the parser never panics and that every error has a position.
 func FuzzParse(f *testing.F) {
 	files, _ := filepath.Glob("../testdata/*.test")
 	for _, file := range files {

@@ -44,7 +44,7 @@ func TestParseErrorsCarryFileAndLine(t *testing.T) {
 	}
 }
 
-// A corpus that is wrong fails: the checks check something.
+// A case with a wrong expectation must fail.
 func TestWrongExpectationsAreFound(t *testing.T) {
 	for _, line := range []string{
 		"script\n  template v2\n  deletions 1 2 0", "script\n  template v2\n  pods v1 v1 v1",
