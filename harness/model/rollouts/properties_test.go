@@ -158,7 +158,7 @@ func checkRow(t *rapid.T, spec Spec, row Row) {
 	if row.Index < 0 || row.Index > len(spec.Steps)+1 {
 		t.Fatalf("index out of range: %s", row)
 	}
-	// promote --full with dynamicStableScale divides by replicas, and the floor can be above them.
+	// promote --full with dynamicStableScale divides by replicas, and minPods can exceed them.
 	if row.Weight < 0 || row.Weight > 100 && row.Branch != "E" && !spec.DynamicStableScale {
 		t.Fatalf("weight out of range: %s", row)
 	}

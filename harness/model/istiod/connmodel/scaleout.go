@@ -40,7 +40,7 @@ func (s ScaleOut) Unmoved(t time.Duration) float64 {
 	return s.Lifetime.Unmoved(t) * float64(s.Connections) / float64(all)
 }
 
-// CoV is sqrt(unmoved^2*(To-From)/From*(1-1/N) + floor^2) at t: the root of the mean square
+// CoV is sqrt(unmoved^2*(To-From)/From*(1-1/N) + baseline^2) at t: the root mean square
 // over runs, which is exact for clients that reconnect at once.
 func (s ScaleOut) CoV(t time.Duration) float64 {
 	return excess(s.Unmoved(t), float64(s.From), s.Fleet())

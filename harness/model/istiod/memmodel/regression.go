@@ -90,7 +90,7 @@ func Fit(all []Observation) (Law, error) {
 // FitProportional fits a regression that is linear in the visible endpoints.
 func FitProportional(all []Observation) (Law, error) { return fit(all, Proportional, len(all)-terms) }
 
-// fit fits a law by least squares of the relative errors: each equation is divided by
+// fit finds the coefficients by least squares of relative errors: each equation is divided by
 // its measured value (Draper and Smith, Applied Regression Analysis, 3rd edition, 9.2).
 func fit(all []Observation, exponent float64, freedom int) (Law, error) {
 	if freedom < 1 {
